@@ -3,9 +3,6 @@ package io.github.serfhandler.benchmarks;
 import com.sun.net.httpserver.HttpServer;
 import io.github.serfhandler.benchmarks.report.Figures;
 import io.github.serfhandler.benchmarks.report.Report;
-import io.github.serfhandler.client.Member;
-import io.github.serfhandler.client.SerfClient;
-import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.HaproxyProcess;
 import io.github.serfhandler.testkit.SerfCluster;
@@ -50,8 +47,8 @@ import org.xbill.DNS.Type;
 final class ChangeTimes {
   private static final long TIMEOUT_NANOS = 60_000_000_000L;
 
-  /** Quick changes of the tags are spread: one in 5 s. */
-  private static final Duration PAUSE = Duration.ofSeconds(6);
+  /** Between two changes, so that files do not wait for the one before. */
+  private static final Duration PAUSE = Duration.ofSeconds(2);
 
   private static final String HAPROXY = "the last node's HAProxy";
   private static final String DNS = "the last node's DNS";
@@ -142,13 +139,9 @@ final class ChangeTimes {
     for (Application each : applications) {
       Watched.await(programs.get(nodes - 1), config, "server node1:" + each.port());
     }
-    try (HaproxyProcess haproxy = HaproxyProcess.start(config, folder);
-        SerfClient here = client(all.get(0));
-        SerfClient there = client(last)) {
+    try (HaproxyProcess haproxy = HaproxyProcess.start(config, folder)) {
       Files.writeString(folder.resolve("pid"), String.valueOf(haproxy.pid()));
       Map<String, Place> places = new LinkedHashMap<>();
-      places.put("tags of the first node", () -> tags(here));
-      places.put("the last node's Serf agent", () -> tags(there));
       places.put(
           "the last node's services.json",
           () -> Files.readString(conf(last).resolve("services.json")));
@@ -223,17 +216,6 @@ final class ChangeTimes {
 
   private static InetSocketAddress address() {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePort.find());
-  }
-
-  private static SerfClient client(SerfNode node) {
-    return SerfClient.open(SerfClientOptions.builder().address(node.rpc()).build());
-  }
-
-  private static Object tags(SerfClient agent) {
-    return agent.members().stream()
-        .filter(member -> member.name().equals("node1"))
-        .map(Member::tags)
-        .toList();
   }
 
   /** Returns the states that serf-handler has set in HAProxy. */
