@@ -478,7 +478,10 @@ public final class MassLossGuard {
           switch (loss.cause()) {
             case FAILED -> evidence.isNetwork() && isRecent(loss);
             // Serf does not forget a node that was alive just now, unless it restarts.
-            case FORGOTTEN -> evidence.isNetwork() || (!isOnce && loss.at().equals(now));
+            case FORGOTTEN ->
+                evidence.isNetwork()
+                    || (!isOnce
+                        && state.alive().has(loss.product(), loss.service(), loss.instance()));
             case LEFT, UNTAGGED -> evidence.isRestart();
           };
       return isEvident && !loss.down() ? loss.asRetained() : loss;

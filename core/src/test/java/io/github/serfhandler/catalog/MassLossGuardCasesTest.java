@@ -234,6 +234,11 @@ class MassLossGuardCasesTest {
       4   | a b o2   | a b c
       5   | a b c o2 | a b c
 
+      it restarts at the moment when a node has left
+      0   | a b o8  | a b
+      3   | a- b o8 | b
+      3   | b o8    | b
+
       it restarts in a cluster of two
       0   | a o1 | a
       3   | o1   | a
