@@ -520,7 +520,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
         observe(key, known, known.change);
       }
       if (known.progress != null) {
-        heard.add(known.progress);
+        heard.add(known.progress.at(known.turn.place(known.progress.version())));
       }
       known.tell(key, nanoTime.getAsLong(), found);
       isBusy |= !known.isOver();

@@ -1,6 +1,7 @@
 package io.github.serfhandler.rollout;
 
 import io.github.serfhandler.config.LentVersion;
+import io.github.serfhandler.config.RolloutProgress.Place;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.rollout.TurnAnswer.State;
 import java.time.Duration;
@@ -130,6 +131,13 @@ public final class NodeTurn {
         && lent.isReturned()
         && !lent.fault().isEmpty()
         && lent.version().hasContentOf(version);
+  }
+
+  /** Returns the part of this node in the rollout of the version with this number, for people. */
+  Place place(long number) {
+    return lent == null || lent.version().number() != number
+        ? new Place(position, Place.WAITS)
+        : new Place(lent.position(), lent.isReturned() ? Place.RETURNED : lent.turn());
   }
 
   /** Returns whether the node has a lent version. */

@@ -10,6 +10,8 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.config.RolloutProgress.Place;
 import io.github.serfhandler.config.SigningKey;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
@@ -251,6 +253,21 @@ class NodeRolloutsTest {
             20);
     byte[] unused = node.answer(full.payload(Optional.empty()), "web1");
     node.step();
+  }
+
+  @Test
+  void tellsItsOwnPartInARollout() throws Exception {
+    sendProgress(2, OTHERS, 7);
+    Place waiting = node.progress().get(0).place();
+    assertThat(waiting.turn()).isEqualTo(Place.WAITS);
+    assertThat(waiting.position())
+        .isIn(Window.position("web1", KEY, true), Window.position("web1", KEY, false));
+    sendProgress(2, ALL, 8);
+    assertThat(node.progress().get(0).place()).isEqualTo(new Place(waiting.position(), 1));
+    sendProgress(2, NOBODY, 3);
+    RolloutProgress back = node.progress().get(0);
+    assertThat(back.place()).isEqualTo(new Place(waiting.position(), Place.RETURNED));
+    assertThat(RolloutProgress.parse(back.json())).isEqualTo(back);
   }
 
   @Test
