@@ -114,7 +114,7 @@ class MassLossGuardPropertyTest {
     Catalog last = Catalog.EMPTY;
     Set<String> forgotten = new HashSet<>();
     for (Step step : history) {
-      now = now.plusSeconds(step.seconds());
+      now = now.plusSeconds(step.seconds()).plusMillis(1); // No two passes have the same time.
       List<Member> members = new ArrayList<>(steady);
       members.addAll(step.members());
       Catalog catalog = Catalog.of(members);

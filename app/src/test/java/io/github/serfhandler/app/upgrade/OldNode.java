@@ -56,6 +56,7 @@ final class OldNode implements AutoCloseable {
       Path unused = Files.move(marker, marker.resolveSibling(reloadMarker(folder.toString())));
     }
     putAsideBefore = allPutAside();
+    String boot = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
     String now = String.valueOf(System.currentTimeMillis());
     for (Path file : LiveFiles.below(folder, all -> true)) {
       String old = Files.readString(file, StandardCharsets.ISO_8859_1);
@@ -64,6 +65,8 @@ final class OldNode implements AutoCloseable {
         text = text.replaceAll("127[.]0[.]0[.][0-9]+:", serf.address().getHostString() + ":");
       } else if (file.endsWith("guard")) {
         text = text.replaceAll(TIMES, now); // It keeps instances for a day.
+      } else if (file.endsWith("checks.json")) { // After a reboot, no announced state would count.
+        text = text.replaceAll("(?<=\"boot\": \")[^\"]*", boot);
       }
       if (!text.equals(old)) {
         Path unused = Files.writeString(file, text, StandardCharsets.ISO_8859_1);
