@@ -68,7 +68,8 @@ class ArchitectureTest {
                       "files",
                       "health",
                       "json",
-                      "problem")),
+                      "problem",
+                      "render")),
               Map.entry("config", List.of("client", "catalog", "json", "render", "files")),
               Map.entry("rule", List.of("client", "exec", "catalog", "json", "config", "files")),
               Map.entry(

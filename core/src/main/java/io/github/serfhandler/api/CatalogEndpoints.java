@@ -14,6 +14,7 @@ import io.github.serfhandler.util.Utf8Buffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -26,6 +27,7 @@ final class CatalogEndpoints {
   private final IndexedData<CatalogData> catalog;
   private final Supplier<CatalogData> present;
   private final ReasonQueries reasons;
+  private final Consumer<String> asked;
 
   /** Writes the elements that match the filter. */
   private interface Writer<T> {
@@ -41,12 +43,17 @@ final class CatalogEndpoints {
    * Creates the endpoints.
    *
    * @param present returns the data, or fails before the first snapshot
+   * @param asked takes each service whose instances somebody asks for
    */
   CatalogEndpoints(
-      IndexedData<CatalogData> catalog, Supplier<CatalogData> present, ReasonQueries reasons) {
+      IndexedData<CatalogData> catalog,
+      Supplier<CatalogData> present,
+      ReasonQueries reasons,
+      Consumer<String> asked) {
     this.catalog = catalog;
     this.present = present;
     this.reasons = reasons;
+    this.asked = asked;
   }
 
   void addTo(HttpServer server) {
@@ -60,23 +67,9 @@ final class CatalogEndpoints {
         list(request -> " nodes", AnswerFields.NODE, CatalogQuery::nodes, AnswerWriter::node));
     server.route("GET", "/v1/catalog/node/", node(AnswerWriter::nodeWithServices));
     server.route("GET", "/v1/catalog/node-services/", node(AnswerWriter::nodeWithServiceList));
+    server.route("GET", "/v1/catalog/service/", instances(AnswerWriter::catalogService));
     server.route(
-        "GET",
-        "/v1/catalog/service/",
-        list(
-            CatalogEndpoints::service,
-            AnswerFields.INSTANCE,
-            CatalogQuery::instances,
-            AnswerWriter::catalogService));
-    server.route(
-        "GET",
-        "/v1/health/service/",
-        askingReasons(
-            list(
-                CatalogEndpoints::service,
-                AnswerFields.INSTANCE,
-                CatalogQuery::instances,
-                AnswerWriter::healthService)));
+        "GET", "/v1/health/service/", askingReasons(instances(AnswerWriter::healthService)));
     server.route(
         "GET",
         "/v1/health/checks/",
@@ -88,6 +81,20 @@ final class CatalogEndpoints {
   /** Returns the part of a datacenter that has the service in the path. */
   private static String service(ServerRequest request) {
     return CatalogData.part(name(request));
+  }
+
+  private RequestHandler instances(ElementWriter<ServiceEntry> writer) {
+    RequestHandler list =
+        list(CatalogEndpoints::service, AnswerFields.INSTANCE, CatalogQuery::instances, writer);
+    return request -> {
+      var answer = list.handle(request);
+      CatalogData data = present.get();
+      data.datacenter(data.key(request.parameter("dc"))).instances(name(request)).stream()
+          .findFirst()
+          .map(entry -> entry.instance().source())
+          .ifPresent(source -> asked.accept(source.product() + "/" + source.service()));
+      return answer;
+    };
   }
 
   private RequestHandler checks(

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,7 @@ public final class ConsulApi implements AutoCloseable {
   private final KeyValues keyValues;
   private final ReasonQueries reasons;
   private volatile boolean ready;
+  private volatile Consumer<String> asked = service -> {};
 
   /** A snapshot that the executor's thread has not seen yet. */
   private final AtomicReference<@Nullable Snapshot> next = new AtomicReference<>();
@@ -119,12 +121,18 @@ public final class ConsulApi implements AutoCloseable {
     keyValues.publisher(publisher);
   }
 
+  /** Sets who takes each service whose instances are asked for, as in {@code shop/web}. */
+  public void onAsked(Consumer<String> listener) {
+    asked = listener;
+  }
+
   /** Adds the endpoints to a server. */
   public void addTo(HttpServer server) {
     server.requireTokenForOthers();
     keyValues.addTo(server);
     new AgentEndpoints(this::data).addTo(server);
-    new CatalogEndpoints(catalog, this::data, reasons).addTo(server);
+    new CatalogEndpoints(catalog, this::data, reasons, service -> asked.accept(service))
+        .addTo(server);
     MissingEndpoints.addTo(server);
   }
 

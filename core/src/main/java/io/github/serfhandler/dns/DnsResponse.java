@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.DNSOutput;
@@ -70,8 +71,10 @@ final class DnsResponse {
    * Returns the response to a message; null if the message must not be answered.
    *
    * @param zone the records; null if there are none yet
+   * @param asked takes the service whose instances are in the response
    */
-  static byte @Nullable [] to(byte[] message, @Nullable DnsZone zone, boolean tcp) {
+  static byte @Nullable [] to(
+      byte[] message, @Nullable DnsZone zone, boolean tcp, Consumer<String> asked) {
     if (message.length < Header.LENGTH) {
       return null;
     }
@@ -93,7 +96,7 @@ final class DnsResponse {
         return header(header, Rcode.SERVFAIL).toWire();
       }
       try {
-        return to(new Message(message), zone, tcp);
+        return to(new Message(message), zone, tcp, asked);
       } catch (IOException | RuntimeException e) { // The library throws both for a bad message.
         return header(header, Rcode.FORMERR).toWire();
       }
@@ -118,7 +121,7 @@ final class DnsResponse {
     return header;
   }
 
-  private static byte[] to(Message query, DnsZone zone, boolean tcp) {
+  private static byte[] to(Message query, DnsZone zone, boolean tcp, Consumer<String> asked) {
     Record question = query.getQuestion();
     Name name = question.getName();
     OPTRecord opt = query.getOPT();
@@ -136,6 +139,9 @@ final class DnsResponse {
     } else {
       records = zone.records(name);
       rcode = records == null ? Rcode.NXDOMAIN : Rcode.NOERROR;
+      if (records != null && !records.isEmpty() && !records.get(0).service.isEmpty()) {
+        asked.accept(records.get(0).service);
+      }
     }
     Header header = header(query.getHeader(), rcode & 0xf);
     response.writeQuestion(question);

@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +57,7 @@ public final class DnsServer implements AutoCloseable {
   private final Queue<Socket> connections = new ConcurrentLinkedQueue<>();
 
   private final AtomicLong queries = new AtomicLong();
+  private volatile Consumer<String> asked = service -> {};
 
   /** A snapshot that no query has seen yet. */
   @GuardedBy("this")
@@ -113,6 +115,11 @@ public final class DnsServer implements AutoCloseable {
     return queries.get();
   }
 
+  /** Sets who takes each service whose instances are asked for, as in {@code shop/web}. */
+  public void onAsked(Consumer<String> listener) {
+    asked = listener;
+  }
+
   /** Answers from this snapshot from now on. */
   public synchronized void show(Snapshot snapshot) {
     next = snapshot;
@@ -121,7 +128,7 @@ public final class DnsServer implements AutoCloseable {
   private void answerPackets() {
     // Loads the library now: the first client would wait for it, and perhaps give up.
     DnsZone empty = new DnsZone(Snapshot.of(View.EMPTY), settings);
-    byte[] unused = DnsResponse.to(DnsResponse.sampleQuery(), empty, false);
+    byte[] unused = DnsResponse.to(DnsResponse.sampleQuery(), empty, false, asked);
     DatagramPacket packet = new DatagramPacket(new byte[MAX_QUERY_BYTES], MAX_QUERY_BYTES);
     while (!udp.isClosed()) {
       try {
@@ -141,7 +148,7 @@ public final class DnsServer implements AutoCloseable {
 
   private byte @Nullable [] respond(byte[] query, boolean isTcp) {
     queries.incrementAndGet();
-    return DnsResponse.to(query, zone(), isTcp);
+    return DnsResponse.to(query, zone(), isTcp, asked);
   }
 
   /** Returns the records of the latest snapshot; null before the first one. */

@@ -68,7 +68,15 @@ final class DnsZone {
     /** The name in an SRV record; null in others. */
     final @Nullable Name target;
 
+    /** The service of an instance, as in {@code shop/web}; empty for other records. */
+    final String service;
+
     Data(Record record) {
+      this(record, "");
+    }
+
+    Data(Record record, String service) {
+      this.service = service;
       byte[] wire = record.toWire(Section.ANSWER);
       this.type = record.getType();
       this.bytes = Arrays.copyOfRange(wire, record.getName().length(), wire.length);
@@ -111,7 +119,9 @@ final class DnsZone {
       snapshot
           .view()
           .services(product)
-          .forEach((service, instances) -> found.add(service, entries(snapshot, instances)));
+          .forEach(
+              (service, instances) ->
+                  found.add(service, entries(snapshot, product + "/" + service, instances)));
       for (String datacenter : List.of(product, product + ".dc")) {
         addBranch("node." + datacenter);
         addServices("service." + datacenter, found);
@@ -236,7 +246,8 @@ final class DnsZone {
   }
 
   /** Returns the records of a service's instances. */
-  private List<ServiceNames.Entry> entries(Snapshot snapshot, List<Instance> instances) {
+  private List<ServiceNames.Entry> entries(
+      Snapshot snapshot, String service, List<Instance> instances) {
     int max = 0;
     for (Instance instance : instances) {
       max = Math.max(max, instance.source().weights().max());
@@ -253,10 +264,11 @@ final class DnsZone {
           new ServiceNames.Entry(
               metadata.labels().tags(),
               addresses.computeIfAbsent(
-                  instance.addr(), addr -> new Data(address(domain, ttl, addr))),
+                  instance.addr(), addr -> new Data(address(domain, ttl, addr), service)),
               target == null
                   ? null
-                  : servers.computeIfAbsent(srv(target, instance, weight), Data::new),
+                  : servers.computeIfAbsent(
+                      srv(target, instance, weight), srv -> new Data(srv, service)),
               weight > 0));
     }
     return entries;

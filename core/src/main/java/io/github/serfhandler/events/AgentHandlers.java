@@ -114,6 +114,7 @@ public final class AgentHandlers implements FollowListener, AutoCloseable {
 
   private volatile Supplier<byte[]> downReasons = () -> new byte[0];
   private volatile Function<String, byte[]> nodeStatus = asker -> new byte[0];
+  private volatile Function<QueryEvent, byte[]> reached = query -> new byte[0];
 
   /** The last user event with a script, which may change the role; null before the first. */
   private volatile @Nullable Delivery lastScript;
@@ -198,14 +199,17 @@ public final class AgentHandlers implements FollowListener, AutoCloseable {
    *     all do
    * @param reasons returns the answer to {@link DownReasons#QUERY}; empty for none
    * @param status returns the answer to the {@link NodeStatus#QUERY} of another node
+   * @param reach returns the answer to a query about the services that this node uses
    */
   public void answerQueries(
       Function<UseQuery, String> pending,
       Supplier<byte[]> reasons,
-      Function<String, byte[]> status) {
+      Function<String, byte[]> status,
+      Function<QueryEvent, byte[]> reach) {
     pendingFiles = pending;
     downReasons = reasons;
     nodeStatus = status;
+    reached = reach;
   }
 
   private String pending(PassResult pass, UseQuery query, Function<UseQuery, String> files) {
@@ -606,6 +610,11 @@ public final class AgentHandlers implements FollowListener, AutoCloseable {
     @Override
     public byte[] status(String asker) {
       return nodeStatus.apply(asker);
+    }
+
+    @Override
+    public byte[] reach(QueryEvent query) {
+      return reached.apply(query);
     }
   }
 

@@ -9,7 +9,9 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.discovery.FailedMembers;
 import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.fleet.FleetUses;
 import io.github.serfhandler.fleet.NodeStatus;
+import io.github.serfhandler.fleet.ReachQuery;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.health.DownReasons;
 import io.github.serfhandler.health.UseQuery;
@@ -26,6 +28,7 @@ import java.util.Set;
  * <ul>
  *   <li>{@link UseQuery}: does this node still use a service?
  *   <li>{@link NodeStatus}: how is this node?
+ *   <li>{@link FleetUses}, {@link ReachQuery}: does this node reach the services that it uses?
  *   <li>{@link DownReasons}: why are services of this node down?
  *   <li>{@link FailedMembers}: which members has this node lost?
  *   <li>{@link EventStream#END_QUERY} and {@link DirectMessages}: need no answer
@@ -38,6 +41,8 @@ public final class NodeQueries {
       Set.of(
           UseQuery.NAME,
           NodeStatus.QUERY,
+          FleetUses.QUERY,
+          ReachQuery.NAME,
           DownReasons.QUERY,
           FailedMembers.QUERY,
           EventStream.END_QUERY,
@@ -61,6 +66,9 @@ public final class NodeQueries {
 
     /** Returns the answer to {@link NodeStatus#QUERY} of a node; empty for none. */
     byte[] status(String asker);
+
+    /** Returns the answer to {@link FleetUses#QUERY} or a {@link ReachQuery}; empty for none. */
+    byte[] reach(QueryEvent query);
   }
 
   /** Returns whether an event is one of these queries. */
@@ -70,26 +78,25 @@ public final class NodeQueries {
 
   /** Returns the answer to one of these queries; empty for none. */
   public static byte[] answer(QueryEvent query, Knowledge node, Logger log) {
-    return switch (query.name()) {
-      case UseQuery.NAME -> use(query, node, log);
-      case NodeStatus.QUERY -> node.status(query.payload().text());
-      case DownReasons.QUERY -> node.downReasons();
-      case FailedMembers.QUERY -> FailedMembers.of(node.catalog()).payload();
-      default -> new byte[0];
-    };
-  }
-
-  private static byte[] use(QueryEvent query, Knowledge node, Logger log) {
     try {
-      UseQuery use = UseQuery.parse(query.payload().bytes());
-      Optional<PassResult> files = node.files();
-      if (files.isPresent()) {
-        String answer = use.answer(files.get().snapshot(), () -> node.pending(files.get(), use));
-        return SafeText.shorten(answer, MAX_ANSWER).getBytes(UTF_8);
-      }
+      return switch (query.name()) {
+        case UseQuery.NAME -> use(UseQuery.parse(query.payload().bytes()), node);
+        case NodeStatus.QUERY -> node.status(query.payload().text());
+        case FleetUses.QUERY, ReachQuery.NAME -> node.reach(query);
+        case DownReasons.QUERY -> node.downReasons();
+        case FailedMembers.QUERY -> FailedMembers.of(node.catalog()).payload();
+        default -> new byte[0];
+      };
     } catch (JsonException e) {
       log.log(Level.DEBUG, "ignoring an invalid " + Messages.of(query) + ": " + e.getMessage());
+      return new byte[0];
     }
-    return new byte[0];
+  }
+
+  private static byte[] use(UseQuery use, Knowledge node) {
+    return node.files()
+        .map(files -> use.answer(files.snapshot(), () -> node.pending(files, use)))
+        .map(answer -> SafeText.shorten(answer, MAX_ANSWER).getBytes(UTF_8))
+        .orElse(new byte[0]);
   }
 }

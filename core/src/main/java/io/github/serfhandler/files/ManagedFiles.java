@@ -12,7 +12,6 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -284,19 +283,12 @@ public final class ManagedFiles implements AutoCloseable {
     return "";
   }
 
-  /**
-   * Returns why a program that reads a file does not reach services of a node; empty if it does.
-   *
-   * @param places as in the tag {@code svc}; empty for all
-   */
-  public String unreached(String node, Collection<String> places) {
+  /** Returns what the load balancers that read the files do not reach. */
+  public List<Unreached> unreached() {
     return workers.stream()
         .flatMap(worker -> worker.group.status().unreached().stream())
-        .filter(one -> places.isEmpty() || places.stream().anyMatch(one::isOf))
-        .filter(one -> one.reasons().containsKey(node))
-        .map(one -> one.problem().text() + ": " + one.reasons().get(node))
-        .findFirst()
-        .orElse("");
+        .filter(one -> !one.isRejected())
+        .toList();
   }
 
   /** Returns whether a file may show a key, {@code PRODUCT/KEY}. */
@@ -367,7 +359,10 @@ public final class ManagedFiles implements AutoCloseable {
 
   /** Returns which files, and programs that read them, are out of date, and which commands fail. */
   public List<Problem> problems() {
-    return workers.stream().flatMap(worker -> worker.group.status().problems().stream()).toList();
+    return workers.stream()
+        .flatMap(worker -> worker.group.status().problems().stream())
+        .filter(problem -> problem.kind() != Problem.Kind.REACH)
+        .toList();
   }
 
   /**

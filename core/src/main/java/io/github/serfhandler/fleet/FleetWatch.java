@@ -1,10 +1,13 @@
 package io.github.serfhandler.fleet;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.QueryEnd;
+import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.TagChange;
@@ -20,10 +23,13 @@ import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -66,6 +72,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   private final LongSupplier nanoTime;
   private final System.Logger log;
   private final ReasonQueries reasons;
+  private final ReachWatch reach;
   private final WorkerThread worker = new WorkerThread();
 
   // Used by the thread that follows the agent.
@@ -106,6 +113,9 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   @GuardedBy("this")
   private FleetStatus status = FleetStatus.NONE;
 
+  @GuardedBy("this")
+  private FleetUses uses = FleetUses.NONE;
+
   /** Who has asked since the last question began, and so runs by now. */
   @GuardedBy("this")
   private final Set<String> askers = new HashSet<>();
@@ -142,6 +152,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     this.nanoTime = nanoTime;
     this.log = log;
     this.reasons = new ReasonQueries(agent, log);
+    this.reach = new ReachWatch(nanoTime, log);
     this.askedAt = nanoTime.getAsLong() - PAUSE_NANOS;
     this.statusAt = askedAt;
     problems.others("cluster", new LastingProblems(this::clusterProblems, PATIENCE, nanoTime));
@@ -151,6 +162,22 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   /** Returns who asks why services of other nodes are out of service; closed with this. */
   public ReasonQueries reasons() {
     return reasons;
+  }
+
+  /** Returns who knows whether this node reaches the services that it uses; closed with this. */
+  public ReachWatch reach() {
+    return reach;
+  }
+
+  /** Returns which services this node uses, and the others while a person looks. */
+  public synchronized List<ServiceUse> uses() {
+    return presentUses().all();
+  }
+
+  @GuardedBy("this")
+  private FleetUses presentUses() {
+    return (isValid() ? uses : FleetUses.NONE)
+        .with(snapshot.self(), reach.uses(), snapshot.catalog());
   }
 
   /**
@@ -187,6 +214,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
         worker.start("fleet", this::ask, log);
       }
     }
+    reach.read(result.snapshot());
     isOtherAgent = false;
   }
 
@@ -263,7 +291,8 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     try (SerfClient client = agent.get()) {
       StatusQuery query = new StatusQuery(client, seen, nodes);
       long time = clock.millis();
-      accept(worker.interruptibly(() -> query.askAsAgent(time)));
+      CompletableFuture<FleetUses> used = askForUses(client, seen.catalog());
+      accept(worker.interruptibly(() -> query.askAsAgent(time)), used.join());
       // A package that was removed leaves it; other nodes would not miss this process.
       if (seen.catalog().node(seen.self()).filter(KnownNodes::isRemoved).isPresent()) {
         client.setTags(TagChange.none().delete(KnownNodes.REMOVED_TAG));
@@ -286,12 +315,32 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     return look != null && nanoTime.getAsLong() - look < LOOK_NANOS;
   }
 
-  private synchronized void accept(FleetStatus answers) {
+  /** Asks what the users of services see, if a person looks or one of them has a problem. */
+  private synchronized CompletableFuture<FleetUses> askForUses(SerfClient client, Catalog members) {
+    Set<String> troubled = FleetUses.troubled(status);
+    boolean isWanted = !troubled.isEmpty() || isRecent(watchedAt);
+    return FleetUses.ask(client, members, name -> isWanted, troubled, QueryEnd.TIMEOUT);
+  }
+
+  private synchronized void accept(FleetStatus answers, FleetUses used) {
+    uses = used;
     known = answers.update(known);
     hasAnswers = true;
     status = answers;
     askers.forEach(asker -> status = status.heard(asker));
     statusAt = askedAt;
+  }
+
+  /**
+   * Returns the answer to {@link FleetUses#QUERY} or a {@link ReachQuery}.
+   *
+   * @throws io.github.serfhandler.json.JsonException if the payload is not valid
+   */
+  public byte[] answerAboutUse(QueryEvent query) {
+    byte[] payload = query.payload().bytes();
+    return query.name().equals(ReachQuery.NAME)
+        ? reach.answer(ReachQuery.parse(payload))
+        : FleetUses.answer(reach.uses(), payload);
   }
 
   /** Returns the answer to the {@link NodeStatus#QUERY} of another node. */
@@ -307,9 +356,12 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     }
     OwnKeys own = keys;
     Set<String> products = seen.subscription().products();
+    List<Problem> told = new ArrayList<>(problems.lastOwn());
+    told.addAll(reach.problems());
+    told.sort(Comparator.comparing(Problem::severity));
     return NodeStatus.of(
             version,
-            problems.lastOwn(),
+            told,
             seen.catalog(),
             nodes,
             own == null ? Map.of() : own.read(products),
@@ -338,11 +390,15 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   }
 
   private synchronized List<Problem> fleetProblems() {
+    return presentUses().judge(isValid() ? status.problems(snapshot) : List.of());
+  }
+
+  /** Returns whether the last answers still count. */
+  @GuardedBy("this")
+  private boolean isValid() {
     long now = nanoTime.getAsLong();
     long valid = VALID_NANOS + 4 * SHARE_NANOS * members();
-    return lookedAt == null || now - lookedAt > valid || now - statusAt > valid
-        ? List.of()
-        : status.problems(snapshot);
+    return lookedAt != null && now - lookedAt <= valid && now - statusAt <= valid;
   }
 
   /** Ends the thread, and writes what is known. */
@@ -350,6 +406,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   public void close() {
     worker.close();
     reasons.close();
+    reach.close();
     write();
   }
 }

@@ -11,6 +11,8 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.fleet.KnownNodes.Port;
 import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.util.Connections;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -96,23 +98,32 @@ public final class StatusQuery {
   }
 
   private FleetStatus ask(QueryRequest.Builder question, Set<String> expected, long now) {
-    try (SerfPorts ports = new SerfPorts(known.toTry(now))) {
+    Map<String, InetSocketAddress> toTry = known.toTry(now);
+    try (Connections<String> ports = new Connections<>(toTry)) {
       if (!expected.isEmpty() || names(MemberStatus.ALIVE).size() > 1) { // Else it is alone.
         add(nodes.all(question, expected));
       }
       Map<String, Port> found =
-          new HashMap<>(ports.await(expected.isEmpty() ? CONNECTING : Duration.ZERO));
+          ports(toTry.keySet(), ports.await(expected.isEmpty() ? CONNECTING : Duration.ZERO));
       FleetStatus first = status(found);
       Set<String> again = first.incomplete();
       if (question.build().end() == QueryEnd.ANSWERS) {
         again.removeAll(first.silent()); // A person waits, and they had their time.
       }
-      try (SerfPorts silent = new SerfPorts(known.places(first.silent()))) {
+      Map<String, InetSocketAddress> places = known.places(first.silent());
+      try (Connections<String> silent = new Connections<>(places)) {
         add(nodes.only(question, again));
-        found.putAll(silent.await(CONNECTING));
+        found.putAll(ports(places.keySet(), silent.await(CONNECTING)));
       }
       return status(found);
     }
+  }
+
+  /** Returns whether Serf runs on nodes, as connections to their ports have shown. */
+  private static Map<String, Port> ports(Set<String> nodes, Map<String, String> failures) {
+    Map<String, Port> ports = new HashMap<>();
+    nodes.forEach(node -> ports.put(node, failures.containsKey(node) ? Port.CLOSED : Port.OPEN));
+    return ports;
   }
 
   private FleetStatus status(Map<String, Port> ports) {

@@ -8,6 +8,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.render.Renderer;
+import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.render.WrittenServices;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.Utf8Buffer;
@@ -19,6 +20,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
@@ -44,12 +46,14 @@ public final class HaproxyRenderer implements Renderer {
   private static final int MAX_HEAD_BYTES = 4 * 1024 * 1024;
 
   private final HaproxySettings settings;
+  private final Set<ServiceName> declared;
   private final Optional<WrittenServices> written;
   private volatile FileFingerprint headRead = FileFingerprint.MISSING;
 
   /** Creates a renderer. */
   public HaproxyRenderer(HaproxySettings settings) {
     this.settings = settings;
+    this.declared = settings.declared();
     this.written = settings.file().map(Backend::written);
   }
 
@@ -61,6 +65,17 @@ public final class HaproxyRenderer implements Renderer {
   @Override
   public boolean isMarked() {
     return true;
+  }
+
+  /** Returns whether the settings name the service; if they name none, all count. */
+  @Override
+  public boolean uses(ServiceName service) {
+    return declared.isEmpty() ? settings.has(service) : declared.contains(service);
+  }
+
+  @Override
+  public String balancer() {
+    return "HAProxy";
   }
 
   @Override

@@ -14,6 +14,7 @@ import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Connections;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -27,6 +28,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -159,32 +161,30 @@ public final class HaproxyUpdater implements LiveUpdate {
           .filter(server -> !server.instance().source().down()) // Its node says why.
           .forEach(server -> nodes.put(server.place(), server.instance().node()));
       SortedMap<String, String> reasons = new TreeMap<>();
-      boolean isRejected = false;
-      boolean isAll = true;
+      SortedMap<String, String> rejections = new TreeMap<>();
       for (RunningServer server : actual) {
         String node = nodes.get(server.place());
         if (node == null || !server.backend().equals(backend.name()) || server.isOut()) {
           continue;
         }
         String check = checks.getOrDefault(server.path(), "");
-        boolean rejects = REJECTED.matcher(check).find();
         if (server.stopped()) {
           stopped.add(server.path());
           stoppedSince.putIfAbsent(server.path(), now);
         }
         long since = server.stopped() ? stoppedSince.getOrDefault(server.path(), now) : now;
-        if (rejects || now - since >= PATIENCE.toNanos()) {
+        if (REJECTED.matcher(check).find()) {
+          rejections.put(node, check);
+        } else if (now - since >= PATIENCE.toNanos()) {
           reasons.put(node, cause(check));
-          isRejected |= rejects;
-        } else {
-          isAll = false;
         }
       }
+      String service = backend.service().toString();
       if (!reasons.isEmpty()) {
-        String remedy =
-            isRejected ? "set host (files.render) to the name that the application accepts" : "";
-        String service = backend.service().product() + "/" + backend.service().service();
-        unreached.add(new Unreached("HAProxy", service, isAll, reasons, remedy));
+        unreached.add(new Unreached(service, reasons, /* isRejected= */ false));
+      }
+      if (!rejections.isEmpty()) {
+        unreached.add(new Unreached(service, rejections, /* isRejected= */ true));
       }
     }
     stoppedSince.keySet().retainAll(stopped);
@@ -197,9 +197,9 @@ public final class HaproxyUpdater implements LiveUpdate {
     if (!code.matches()) {
       return check;
     } else if (!code.group(2).isEmpty()) {
-      return code.group(2);
+      return code.group(2).toLowerCase(Locale.ROOT);
     }
-    return code.group(1).equals("TOUT") ? "no answer" : "no connection";
+    return code.group(1).equals("TOUT") ? Connections.NO_ANSWER : "no connection";
   }
 
   /**

@@ -2,13 +2,13 @@ package io.github.serfhandler.health;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.github.serfhandler.util.Connections;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -21,7 +21,6 @@ import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
-import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,23 +84,11 @@ final class Connection implements Closeable {
     this.tls = server == null ? null : engine(server, address.getPort(), request.protocol());
     channel.configureBlocking(false);
     if (request.bytes().length == 0) {
-      hide(channel);
+      Connections.hide(channel);
     }
     this.key = channel.register(selector, SelectionKey.OP_CONNECT, owner);
     if (channel.connect(address)) {
       key.interestOps(SelectionKey.OP_WRITE);
-    }
-  }
-
-  /**
-   * Lets a connection end before the server accepts it, as HAProxy does: nothing is acknowledged,
-   * and a reset follows. MariaDB blocks a machine after 100 connections without a login, and other
-   * servers write a line for each one.
-   */
-  private static void hide(SocketChannel channel) throws IOException {
-    channel.setOption(StandardSocketOptions.SO_LINGER, 0);
-    if (channel.supportedOptions().contains(ExtendedSocketOptions.TCP_QUICKACK)) { // On Linux.
-      channel.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
     }
   }
 

@@ -105,6 +105,12 @@ public record UseQuery(String node, List<String> services, boolean inUse) {
     return reason.isEmpty() ? DONE : NOT_YET + reason;
   }
 
+  /** Returns whether it asks about a service, as in {@code shop/web}. */
+  public boolean isAbout(String service) {
+    return services.isEmpty()
+        || services.stream().anyMatch(one -> service.equals(product(one) + "/" + name(one)));
+  }
+
   private static String product(String service) {
     return service.substring(0, Math.max(0, service.indexOf('/')));
   }

@@ -47,7 +47,9 @@ public record Problem(
     /** Something does not work. */
     CRITICAL,
     /** It works, but not as it should, or not for long. */
-    WARNING;
+    WARNING,
+    /** Nothing is wrong for customers; with notes alone, all is well. */
+    NOTE;
 
     /** Returns the word for users. */
     public String word() {
@@ -65,6 +67,8 @@ public record Problem(
     NODE,
     /** Services and their checks. */
     SERVICE,
+    /** The way from those who use a service to its instances. */
+    REACH,
     /** Files, and the programs that read them. */
     FILE,
     /** The configuration and where it comes from. */
@@ -86,14 +90,24 @@ public record Problem(
     nodes = List.copyOf(nodes);
   }
 
+  /** Creates a problem without a reason and a remedy. */
+  public static Problem of(Severity severity, Kind kind, String text) {
+    return new Problem(severity, kind, text, "", "", "", List.of(), 0);
+  }
+
   /** Creates a problem because of which something does not work. */
   public static Problem critical(Kind kind, String text) {
-    return new Problem(Severity.CRITICAL, kind, text, "", "", "", List.of(), 0);
+    return of(Severity.CRITICAL, kind, text);
   }
 
   /** Creates a problem with which it still works. */
   public static Problem warning(Kind kind, String text) {
-    return new Problem(Severity.WARNING, kind, text, "", "", "", List.of(), 0);
+    return of(Severity.WARNING, kind, text);
+  }
+
+  /** Returns whether all is well in spite of it. */
+  public boolean isNote() {
+    return severity == Severity.NOTE;
   }
 
   /** Returns the same with this reason. */

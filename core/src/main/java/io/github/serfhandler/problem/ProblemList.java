@@ -148,8 +148,8 @@ public final class ProblemList {
     List<Problem> problems = last;
     sink.gauge(
         "serf_handler_problems",
-        "Number of problems that serf-handler status shows.",
-        problems.size());
+        "Number of problems that serf-handler status shows, without notes.",
+        problems.stream().filter(problem -> !problem.isNote()).count());
     Set<List<String>> seen = new HashSet<>();
     for (Problem problem : problems) {
       List<String> labels =

@@ -104,6 +104,17 @@ public final class NginxRenderer implements Renderer {
     return true;
   }
 
+  /** Returns whether the settings name the service; if they name none, all count. */
+  @Override
+  public boolean uses(ServiceName service) {
+    return declared.isEmpty() ? scope.has(service.product()) : declared.contains(service);
+  }
+
+  @Override
+  public String balancer() {
+    return "nginx";
+  }
+
   @Override
   public String fileName() {
     return scope.fileName("nginx_upstreams", ".conf");

@@ -90,6 +90,19 @@ public interface Renderer {
   }
 
   /**
+   * Returns whether the program that reads the file is known to connect to a service. Any thread
+   * may ask.
+   */
+  default boolean uses(ServiceName service) {
+    return requested().contains(service.toString());
+  }
+
+  /** Returns the name of the load balancer that reads the file; empty for other files. */
+  default String balancer() {
+    return "";
+  }
+
+  /**
    * Returns whether the last rendering may contain secrets. A new file is then for its owner alone,
    * unless it has a mode, and the output of its check and reload is not logged.
    */

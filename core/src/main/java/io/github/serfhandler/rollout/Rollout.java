@@ -277,6 +277,11 @@ public final class Rollout {
     }
   }
 
+  /** Ends the rollout, because those who use a service of a node do not reach it any more. */
+  void unreached(String node, String reason) {
+    failed(End.FAILED, node, reason, "it failed on %s: %s".formatted(node, reason));
+  }
+
   private boolean isFaulty(TurnAnswer answer) {
     return isOfStore && answer.isFaulty();
   }

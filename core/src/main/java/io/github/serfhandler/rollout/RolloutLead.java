@@ -185,6 +185,7 @@ public final class RolloutLead {
   /** The nodes of the product that have not left, by their names. */
   private final Map<String, Member> members = new TreeMap<>();
 
+  private final UsersProof users;
   private Update update;
   private Rollout rollout;
   private int attempts = 1;
@@ -207,6 +208,7 @@ public final class RolloutLead {
     this.options = options;
     this.observer = observer;
     this.agent = host.stats();
+    this.users = new UsersProof(host, options.timeout());
     this.update = update;
     this.next = next;
     this.rollout = next.get();
@@ -290,11 +292,13 @@ public final class RolloutLead {
   }
 
   private Optional<Duration> step(long begin) throws InterruptedException {
-    rollout.members(members(), begin);
+    Catalog catalog = host.catalog();
+    rollout.members(members(catalog), begin);
     Step step = rollout.step(begin);
     observer.changed(this);
     if (step.kind() == Kind.ASK) {
       ask(step);
+      users.prove(catalog, rollout);
       if (rollout.isAnswered()) {
         return Optional.of(Duration.ZERO);
       }
@@ -323,9 +327,9 @@ public final class RolloutLead {
    * Returns the nodes of the product as Serf sees them now. An agent that has restarted does not
    * know the others for some seconds: they have failed until it does, not left.
    */
-  private Collection<Member> members() {
+  private Collection<Member> members(Catalog catalog) {
     members.replaceAll((name, last) -> new Member(name, false, last.services(), last.down()));
-    for (Node node : host.catalog().nodes()) {
+    for (Node node : catalog.nodes()) {
       boolean isMember = node.products().contains(update.key().product());
       if (isMember && node.status() != MemberStatus.LEFT) {
         boolean isAlive = node.status() == MemberStatus.ALIVE;
@@ -406,7 +410,7 @@ public final class RolloutLead {
       return; // It has to finish something first; the next message asks again.
     }
     try {
-      rollout.answered(node, TurnAnswer.parse(answer.bytes()), host.nanoTime());
+      users.answered(node, TurnAnswer.parse(answer.bytes()), begin, rollout);
     } catch (RejectedException e) {
       observer.foreign(node, answer);
     }

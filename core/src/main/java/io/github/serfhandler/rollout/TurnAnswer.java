@@ -116,6 +116,11 @@ public record TurnAnswer(
         : this;
   }
 
+  /** Returns the same if something does not work yet that the node does not know of. */
+  TurnAnswer pending(String why) {
+    return new TurnAnswer(state, usesKey, turn, -1, why, isFaulty, isNew);
+  }
+
   /** Returns whether all has worked for so long. */
   boolean worksFor(long atLeast) {
     return seconds >= atLeast;

@@ -63,6 +63,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -156,6 +157,22 @@ class ConsulApiTest {
         Map.of("test2", 5.0, "test3", 1.0),
         Map.of(),
         shopAndBlog);
+  }
+
+  @Test
+  void tellsWhichServicesAreAskedFor() throws Exception {
+    List<String> asked = new CopyOnWriteArrayList<>();
+    api.onAsked(asked::add);
+    show(snapshot(TEST1, TEST2));
+    for (String path :
+        List.of(
+            "health/service/DB",
+            "catalog/service/web?dc=blog",
+            "health/service/x",
+            "catalog/services")) {
+      assertThat(get("/v1/" + path).statusCode()).isEqualTo(200);
+    }
+    assertThat(asked).containsExactly("shop/db", "blog/web");
   }
 
   @Test

@@ -112,7 +112,8 @@ class DnsResponseTest {
 
   private static Message ask(DnsZone zone, Message query, boolean tcp) throws IOException {
     Message response =
-        new Message(Objects.requireNonNull(DnsResponse.to(query.toWire(), zone, tcp)));
+        new Message(
+            Objects.requireNonNull(DnsResponse.to(query.toWire(), zone, tcp, service -> {})));
     assertThat(response.getHeader().getID()).isEqualTo(query.getHeader().getID());
     assertThat(response.getHeader().getFlag(Flags.QR)).isTrue();
     return response;
@@ -182,6 +183,17 @@ class DnsResponseTest {
     assertThat(response.getQuestion().getName()).hasToString(name + ".");
     assertThat(response.getSection(Section.ANSWER))
         .allSatisfy(record -> assertThat(record.getName()).hasToString(name + "."));
+  }
+
+  @Test
+  void tellsWhichServicesAreAskedFor() throws IOException {
+    List<String> asked = new ArrayList<>();
+    for (String name :
+        List.of("main.WEB.service", "web.service.blog", "none.service", "test1.node")) {
+      byte[] unused =
+          DnsResponse.to(query(name + ".serf.", Type.A).toWire(), ZONE, false, asked::add);
+    }
+    assertThat(asked).containsExactly("shop/web", "blog/web");
   }
 
   @Test
@@ -429,14 +441,14 @@ class DnsResponseTest {
   void doesNotAnswerResponses() throws IOException {
     Message response = ask("web.service.serf.", Type.A);
 
-    assertThat(DnsResponse.to(response.toWire(), ZONE, false)).isNull();
+    assertThat(DnsResponse.to(response.toWire(), ZONE, false, service -> {})).isNull();
   }
 
   @Test
   void failsBeforeTheFirstSnapshot() throws IOException {
     byte[] query = query("web.service.serf.", Type.A).toWire();
 
-    byte[] response = Objects.requireNonNull(DnsResponse.to(query, null, false));
+    byte[] response = Objects.requireNonNull(DnsResponse.to(query, null, false, service -> {}));
 
     assertThat(new Header(response).getRcode()).isEqualTo(Rcode.SERVFAIL);
   }
@@ -482,7 +494,7 @@ class DnsResponseTest {
     Random random = new Random(1);
     for (int i = 0; i < 20_000; i++) {
       byte[] damaged = damaged(originals.get(i % 2), random);
-      byte[] response = DnsResponse.to(damaged, ZONE, i % 3 == 0);
+      byte[] response = DnsResponse.to(damaged, ZONE, i % 3 == 0, service -> {});
       if (response == null) {
         assertThat(damaged.length < Header.LENGTH || damaged[2] < 0).isTrue();
       } else {

@@ -854,7 +854,8 @@ class AgentHandlersTest {
     passed(member("self"));
     String question = new String(new UseQuery("web1", List.of(), false).payload(), UTF_8);
     query(UseQuery.NAME, question);
-    queues.answerQueries(query -> "", () -> new byte[] {'{', '}'}, asker -> new byte[0]);
+    queues.answerQueries(
+        query -> "", () -> new byte[] {'{', '}'}, asker -> new byte[0], query -> new byte[0]);
     query(UseQuery.NAME, "no JSON");
     query(UseQuery.NAME, question);
     assertThat(answers.take()).contains("ok");
@@ -877,7 +878,8 @@ class AgentHandlersTest {
             throw new HandlerException("the reload failed");
           }
         });
-    queues.answerQueries(query -> "", () -> new byte[0], asker -> new byte[0]);
+    queues.answerQueries(
+        query -> "", () -> new byte[0], asker -> new byte[0], query -> new byte[0]);
     passed(member("self"), member("web1", "svc=p/web:80"));
     String question = new String(new UseQuery("web1", List.of(), false).payload(), UTF_8);
     String notYet = "agent not yet: the handler balancer is running or has failed; see the log";
@@ -902,7 +904,8 @@ class AgentHandlersTest {
             restarted.await();
           }
         });
-    queues.answerQueries(query -> "", () -> new byte[0], asker -> new byte[0]);
+    queues.answerQueries(
+        query -> "", () -> new byte[0], asker -> new byte[0], query -> new byte[0]);
     passed(member("self", "svc=p/web:80"));
     query(UseQuery.NAME, new String(new UseQuery("self", List.of(), false).payload(), UTF_8));
     assertThat(answers.take()).isEqualTo("agent ok");

@@ -239,7 +239,7 @@ class HaproxyUpdaterIT {
       time.addAndGet(Duration.ofSeconds(5).toNanos());
       found.add(unreached(both));
     }
-    assertThat(found).containsExactly("", "1 of more", "1 of more", "2 of 2");
+    assertThat(found).containsExactly("", "[n1]", "[n1]", "[n1, n2]");
     command("set server %s health up", one);
     command("set server %s health up", two);
     assertThat(unreached(both)).isEmpty();
@@ -247,9 +247,7 @@ class HaproxyUpdaterIT {
 
   private String unreached(Snapshot snapshot) throws Exception {
     return live.update(snapshot).unreached().stream()
-        .map(
-            one ->
-                one.reasons().size() + (one.isAll() ? " of " + one.reasons().size() : " of more"))
+        .map(one -> one.reasons().keySet().toString())
         .collect(Collectors.joining());
   }
 

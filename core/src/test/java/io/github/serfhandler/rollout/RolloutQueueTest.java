@@ -15,14 +15,18 @@ import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.fleet.ReachQuery.Doubt;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.rollout.Rollout.End;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -113,6 +117,67 @@ class RolloutQueueTest {
     assertThat(fleet.nodes)
         .allSatisfy(node -> assertThat(node.shown().hasContentOf(version)).isTrue())
         .noneMatch(SimulatedNode::isTrying);
+  }
+
+  /** Lets all nodes answer whether they reach the others; one of them has these doubts. */
+  private void usersSay(Follower leader, Function<String, List<Doubt>> doubts) {
+    leader.host.users =
+        query -> {
+          Map<String, List<Doubt>> answers = new HashMap<>();
+          fleet.nodes.forEach(node -> answers.put(node.name, List.of()));
+          answers.put(
+              "node0",
+              query.seconds().keySet().stream().flatMap(n -> doubts.apply(n).stream()).toList());
+          return answers;
+        };
+  }
+
+  @Test
+  void takesBackAtTheFirstNodeWhatItsUsersDoNotReach() throws Exception {
+    Follower web1 = new Follower("web1");
+    Map<String, Long> since = new HashMap<>();
+    usersSay(
+        web1,
+        node -> {
+          long seconds = (fleet.now - since.computeIfAbsent(node, first -> fleet.now)) / SECOND;
+          return List.of(new Doubt(node, "shop/web: no answer", seconds, seconds >= 20));
+        });
+    web1.finds("new");
+    runFor(120);
+    assertThat(since).hasSize(1);
+    assertThat(web1.results)
+        .singleElement()
+        .asString()
+        .matches("FAILED it failed on node.: node0 does not reach shop/web: no answer.*");
+    assertShown(OLD);
+  }
+
+  @Test
+  void endsWhenAUserStaysInDoubt() throws Exception {
+    Follower web1 = new Follower("web1");
+    usersSay(web1, node -> List.of(new Doubt(node, "shop/web: connecting", 0, false)));
+    web1.finds("new");
+    runFor(150);
+    assertThat(web1.results).singleElement().asString().startsWith("FAILED");
+    assertShown(OLD);
+  }
+
+  @Test
+  void doesNotBlameAVersionForWhatUsersDidNotReachBefore() throws Exception {
+    Follower web1 = new Follower("web1");
+    usersSay(web1, node -> List.of(new Doubt(node, "shop/web: no answer", 3600, true)));
+    web1.finds("new");
+    runFor(150);
+    assertThat(web1.results).containsExactly("published 13");
+  }
+
+  @Test
+  void waitsOnlyForAWhileForUsersThatNeverAnswer() throws Exception {
+    Follower web1 = new Follower("web1");
+    web1.host.users = query -> Map.of();
+    web1.finds("new");
+    runFor(150);
+    assertThat(web1.results).containsExactly("published 13");
   }
 
   @Test

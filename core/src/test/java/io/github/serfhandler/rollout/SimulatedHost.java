@@ -1,5 +1,6 @@
 package io.github.serfhandler.rollout;
 
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
@@ -7,14 +8,19 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.config.Update;
+import io.github.serfhandler.fleet.ReachQuery;
+import io.github.serfhandler.fleet.ReachQuery.Doubt;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A node that leads rollouts in a simulated fleet. All messages arrive at once. */
 final class SimulatedHost implements RolloutLead.Host {
@@ -25,6 +31,9 @@ final class SimulatedHost implements RolloutLead.Host {
   final Set<String> busy = new HashSet<>();
 
   int queries;
+
+  /** Returns what nodes answer to a {@link ReachQuery}, by their names; null if they know none. */
+  @Nullable Function<ReachQuery, Map<String, List<Doubt>>> users;
 
   final List<Update> published = new ArrayList<>();
 
@@ -49,21 +58,27 @@ final class SimulatedHost implements RolloutLead.Host {
     if (isAway) {
       throw new SerfConnectionException("cannot reach the Serf agent", true, null);
     }
-    return known().map(SimulatedHost::member).toList();
+    return known().map(this::member).toList();
   }
 
   private Stream<SimulatedNode> known() {
     return fleet.nodes.stream().filter(node -> !isAlone || node.name.equals(name));
   }
 
-  private static Member member(SimulatedNode node) {
+  private Member member(SimulatedNode node) {
     String services =
         String.join(",", node.services.stream().map(each -> "shop/" + each + ":80").toList());
+    Map<String, String> tags =
+        new HashMap<>(
+            Map.of("products", "shop", "svc", services, "down", node.isDown() ? services : ""));
+    if (users != null) {
+      tags.put(Node.RECORD, "0123456789a");
+    }
     return new Member(
         node.name,
         InetAddress.getLoopbackAddress(),
         7946,
-        Map.of("products", "shop", "svc", services, "down", node.isDown() ? services : ""),
+        tags,
         node.looksAlive ? MemberStatus.ALIVE : MemberStatus.FAILED);
   }
 
@@ -75,6 +90,12 @@ final class SimulatedHost implements RolloutLead.Host {
       BiConsumer<String, Payload> answers) {
     QueryRequest request = question.build();
     queries++;
+    if (users != null && request.name().equals(ReachQuery.NAME)) {
+      users
+          .apply(ReachQuery.parse(request.payload().bytes()))
+          .forEach((user, doubts) -> answers.accept(user, Payload.of(ReachQuery.answer(doubts))));
+      return;
+    }
     TurnQuery query = TurnQuery.parse(request.payload().bytes()).query();
     for (SimulatedNode node : known().toList()) {
       if (!node.isUp

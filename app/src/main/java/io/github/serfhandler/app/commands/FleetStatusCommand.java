@@ -97,7 +97,7 @@ final class FleetStatusCommand {
     if (!invocation.value(WATCH)) {
       ClusterReport report = awaited == null ? read() : awaited;
       print(report);
-      return report.problems().isEmpty() ? ExitStatus.DONE : ExitStatus.FAILED;
+      return report.isWell() ? ExitStatus.DONE : ExitStatus.FAILED;
     }
     StopSignal stop = StopSignal.install();
     @Nullable List<Object> printed = null;
@@ -130,7 +130,7 @@ final class FleetStatusCommand {
     while (true) {
       ClusterReport report = read();
       long now = System.nanoTime();
-      wellSince = report.problems().isEmpty() ? wellSince : now;
+      wellSince = report.isWell() && !report.isInDoubt() ? wellSince : now;
       if (now - wellSince >= WELL.toNanos()
           || now - begin >= invocation.value(TIMEOUT).toNanos()
           || stop.await(NEXT_LOOK)) {
@@ -168,7 +168,7 @@ final class FleetStatusCommand {
       List<Problem> problems = new ArrayList<>(wrongSettings(List.of()));
       problems.add(
           Problem.critical(Kind.AGENT, "the Serf agent does not answer").because(reason(e)));
-      return new ClusterReport(problems, 0, 0, 0, List.of());
+      return new ClusterReport(problems, 0, 0, 0, List.of(), /* isInDoubt= */ false);
     }
   }
 
@@ -202,7 +202,7 @@ final class FleetStatusCommand {
       invocation.printData(invocation.value(WATCH) ? problems.compact() : problems.indented());
       return;
     }
-    if (report.problems().isEmpty()) {
+    if (report.isWell()) {
       invocation.printData(
           "%s: %s, %s; serf-handler runs on %s"
               .formatted(
@@ -210,9 +210,8 @@ final class FleetStatusCommand {
                   count(report.nodes(), "node"),
                   count(report.services(), "service"),
                   count(report.handlers(), "node")));
-    } else {
-      report.problems().forEach(this::print);
     }
+    report.problems().forEach(this::print);
     report.rollouts().forEach(rollout -> invocation.print(rollout.toString()));
   }
 
@@ -224,6 +223,14 @@ final class FleetStatusCommand {
     return isColoured ? "\u001b[" + code + "m" + text + "\u001b[0m" : text;
   }
 
+  private static String colour(Severity severity) {
+    return switch (severity) {
+      case CRITICAL -> "31";
+      case WARNING -> "33";
+      case NOTE -> "36";
+    };
+  }
+
   /** Prints where and what, since when and why, and what to do. */
   private void print(Problem problem) {
     String word = problem.severity().word();
@@ -231,7 +238,7 @@ final class FleetStatusCommand {
     String since = problem.since() == 0 ? "" : " (for " + time(problem.since()) + ")";
     List<String> lines = wrap(where + problem.text() + since);
     invocation.printData(
-        coloured(word, problem.severity() == Severity.CRITICAL ? "31" : "33")
+        coloured(word, colour(problem.severity()))
             + INDENT.substring(word.length())
             + lines.get(0));
     lines.subList(1, lines.size()).forEach(line -> invocation.print(INDENT + line));

@@ -207,6 +207,10 @@ final class RunningWork implements AutoCloseable {
                     listening == null ? List::of : listening.replica()::progress));
         shared.network().apply(settings);
         shared.fleet().use(new OwnFile(store, confDir, KnownNodes.FILE, LOG), ownKeys());
+        shared
+            .fleet()
+            .reach()
+            .configure(settings.get(SettingsTable.USES), work.files(), files::unreached);
       }
       CatalogMetadata registered = Wiring.metadata(settings, warnings);
       Discovery discovery =
@@ -360,7 +364,7 @@ final class RunningWork implements AutoCloseable {
           query -> {
             String reason = files.pending();
             return reason.isEmpty() && query.inUse()
-                ? files.unreached(query.node(), query.services())
+                ? shared.fleet().reach().unreached(query)
                 : reason;
           },
           shared.services()::downReasons,
@@ -369,7 +373,8 @@ final class RunningWork implements AutoCloseable {
               exchange.started(asker); // All versions ask when they start.
             }
             return shared.fleet().answer(asker);
-          });
+          },
+          shared.fleet()::answerAboutUse);
     }
     return created;
   }

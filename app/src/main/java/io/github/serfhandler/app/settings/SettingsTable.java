@@ -22,6 +22,7 @@ import static io.github.serfhandler.app.settings.ValueTypes.users;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.handler.ScriptSpec;
 import io.github.serfhandler.health.LocalService;
+import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.rule.Rule;
 import io.github.serfhandler.source.DeletePolicy;
 import io.github.serfhandler.source.KeyLayout;
@@ -84,6 +85,10 @@ public final class SettingsTable {
   public static final Setting<Path> SERVICES_DIR =
       setting("services_dir", path("DIR"), null)
           .help("directory with service definitions of Consul, as JSON files");
+
+  public static final Setting<List<ServiceName>> USES =
+      setting("uses", ValueTypes.serviceNames(), null)
+          .help("services that this node must reach (default: those that its files name)");
 
   public static final Setting<Boolean> FILES_DEFAULTS =
       setting("files.defaults --default-files", onOff(), "on")

@@ -6,6 +6,7 @@ import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.rule.SchemaException;
 import io.github.serfhandler.source.KeyLayout;
 import io.github.serfhandler.util.Addresses;
@@ -402,6 +403,23 @@ public final class ValueTypes {
           }
         };
     return new ListType<>(nameOrAll, "NAME[:NAME...]", ":, \t");
+  }
+
+  /** Returns a list of services with their products. */
+  static ValueType<List<ServiceName>> serviceNames() {
+    ValueType<ServiceName> service =
+        new ValueType<>("PRODUCT/SERVICE") {
+          @Override
+          public ServiceName parse(String text) {
+            String[] names = text.split("/", -1);
+            if (names.length != 2 || !NameRules.isLegal(names[0]) || !NameRules.isLegal(names[1])) {
+              throw new InvalidValueException(
+                  text, "is not PRODUCT/SERVICE; write for example shop/db");
+            }
+            return new ServiceName(names[0], names[1]);
+          }
+        };
+    return new ListType<>(service, "PRODUCT/SERVICE[,...]", ", \t");
   }
 
   static ValueType<List<Path>> paths(String placeholder) {

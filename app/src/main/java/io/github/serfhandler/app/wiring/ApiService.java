@@ -120,6 +120,7 @@ final class ApiService implements PortService {
             LOG);
     this.fleet = new FleetApi(agent, latest);
     api.publisher(publisher);
+    api.onAsked(watch.reach()::asked);
     this.registration = new RegistrationApi(services, latest);
     this.dashboard =
         new Dashboard(

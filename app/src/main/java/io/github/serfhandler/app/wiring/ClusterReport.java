@@ -10,6 +10,7 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.files.OwnFile;
@@ -17,6 +18,7 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.fleet.ClusterProblems;
 import io.github.serfhandler.fleet.ClusterProblems.Evidence;
 import io.github.serfhandler.fleet.FleetStatus;
+import io.github.serfhandler.fleet.FleetUses;
 import io.github.serfhandler.fleet.KnownNodes;
 import io.github.serfhandler.fleet.NodeStatus;
 import io.github.serfhandler.fleet.ReasonQueries;
@@ -48,9 +50,15 @@ import org.jspecify.annotations.Nullable;
  * @param services the number of services in the cluster
  * @param handlers the number of nodes where serf-handler answers
  * @param rollouts the versions of configuration that are on their way
+ * @param isInDoubt whether a node does not know yet whether it reaches a service
  */
 public record ClusterReport(
-    List<Problem> problems, int nodes, int services, int handlers, List<RolloutProgress> rollouts) {
+    List<Problem> problems,
+    int nodes,
+    int services,
+    int handlers,
+    List<RolloutProgress> rollouts,
+    boolean isInDoubt) {
   private static final int MAX_BYTES = 64 * 1024 * 1024;
 
   public ClusterReport {
@@ -60,7 +68,12 @@ public record ClusterReport(
 
   /** Returns the same with other problems. */
   public ClusterReport with(List<Problem> others) {
-    return new ClusterReport(others, nodes, services, handlers, rollouts);
+    return new ClusterReport(others, nodes, services, handlers, rollouts, isInDoubt);
+  }
+
+  /** Returns whether it has nothing worse than notes. */
+  public boolean isWell() {
+    return problems.stream().allMatch(Problem::isNote);
   }
 
   /**
@@ -94,16 +107,26 @@ public record ClusterReport(
               ? before.next(self, snapshot.catalog(), /* isOtherAgent= */ false, now)
               : before.afterAbsence(self, snapshot.catalog(), now);
       CompletableFuture<DownReasons> reasons = reasons(client, snapshot);
+      CompletableFuture<FleetUses> uses =
+          FleetUses.ask(
+              client,
+              members,
+              name -> name.equals(self) ? isResident : known.hasHandler(name),
+              List.of(),
+              QueryEnd.ANSWERS);
       FleetStatus status = new StatusQuery(client, snapshot, known).ask(isResident, now);
       KnownNodes latest = status.update(known);
       Evidence evidence = new Evidence(reasons.join(), latest, status.isFailedForOthers(self));
       List<Problem> found = new ArrayList<>(ClusterProblems.of(snapshot, evidence, now));
-      found.addAll(status.problems(snapshot));
+      List<Problem> own = new ArrayList<>(own(saved, status.answers().get(self)));
+      own.removeIf(one -> one.kind() == Kind.REACH); // Its file has what others see, too.
+      List<Problem> told = new ArrayList<>(status.problems(snapshot));
+      told.addAll(unreached(status.answers().get(self), self));
+      found.addAll(uses.join().judge(told));
       if (!isResident && before.self().equals(self)) {
         found.add(FleetStatus.silent(List.of(self)));
       }
       list.others("found", () -> found);
-      List<Problem> own = own(saved, status.answers().get(self));
       list.own("own", () -> own.stream().filter(one -> isNew(one, self, found)).toList());
       List<Node> alive =
           snapshot.catalog().nodes().stream().filter(ClusterReport::isAlive).toList();
@@ -118,7 +141,8 @@ public record ClusterReport(
                   .map(Node::name)
                   .filter(name -> latest.hasHandler(name) || status.answers().containsKey(name))
                   .count(),
-          status.rollouts());
+          status.rollouts(),
+          uses.join().isInDoubt());
     }
   }
 
@@ -152,6 +176,15 @@ public record ClusterReport(
         ? completedFuture(DownReasons.NONE)
         : supplyAsync(() -> ReasonQueries.ask(client, down))
             .exceptionally(e -> DownReasons.NONE); // The other query says that Serf is away.
+  }
+
+  /** Returns the services that the resident agent of this node does not reach. */
+  private static List<Problem> unreached(@Nullable NodeStatus answer, String self) {
+    return (answer == null ? List.<Problem>of() : answer.problems())
+        .stream()
+            .filter(one -> one.kind() == Kind.REACH)
+            .map(one -> one.on(List.of(self)))
+            .toList();
   }
 
   private static boolean isAlive(Node node) {

@@ -9,6 +9,7 @@ import io.github.serfhandler.metrics.Metrics;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
+import java.util.function.Consumer;
 
 /** The DNS server of {@code agent}. Thread-safe. */
 final class DnsService implements PortService {
@@ -18,8 +19,13 @@ final class DnsService implements PortService {
     this.server = server;
   }
 
-  /** Opens the port. */
-  static DnsService start(Settings settings, Metrics metrics) throws IOException {
+  /**
+   * Opens the port.
+   *
+   * @param asked takes each service whose instances are asked for
+   */
+  static DnsService start(Settings settings, Metrics metrics, Consumer<String> asked)
+      throws IOException {
     InetSocketAddress listen = settings.value(SettingsTable.DNS_LISTEN);
     InetSocketAddress address = new InetSocketAddress(listen.getHostString(), listen.getPort());
     if (address.isUnresolved()) {
@@ -33,6 +39,7 @@ final class DnsService implements PortService {
                 settings.value(SettingsTable.DNS_TTL),
                 settings.value(SettingsTable.DNS_NODE_TTL)),
             NetworkServices.LOG);
+    server.onAsked(asked);
     NetworkServices.LOG.log(
         Level.INFO, "dns listens at " + settings.text(SettingsTable.DNS_LISTEN));
     metrics.source(

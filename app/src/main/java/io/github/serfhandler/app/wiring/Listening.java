@@ -5,6 +5,7 @@ import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.app.wiring.Lifecycle.Part;
+import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.LocalPublisher;
 import io.github.serfhandler.config.MetadataFollower;
@@ -241,8 +242,9 @@ public final class Listening {
   public void answerQueries(
       Function<UseQuery, String> pendingFiles,
       Supplier<byte[]> downReasons,
-      Function<String, byte[]> status) {
-    handlers.answerQueries(pendingFiles, downReasons, status);
+      Function<String, byte[]> status,
+      Function<QueryEvent, byte[]> reach) {
+    handlers.answerQueries(pendingFiles, downReasons, status, reach);
   }
 
   /** Returns who publishes what clients of the API write; null if nobody can. */

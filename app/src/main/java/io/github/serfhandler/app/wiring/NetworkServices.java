@@ -217,7 +217,7 @@ public final class NetworkServices implements FollowListener, Replica.Listener, 
                   () -> latest,
                   () -> publisher,
                   () -> Wiring.client(settings))
-              : DnsService.start(next, metrics);
+              : DnsService.start(next, metrics, fleet.reach()::asked);
       service = opened;
       // The follower may read a newer one meanwhile.
       for (Snapshot shown = null; shown != latest; ) {

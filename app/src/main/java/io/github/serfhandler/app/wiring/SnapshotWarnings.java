@@ -293,6 +293,10 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
         checkService(place, name.product(), name.service(), false, snapshot);
       }
     }
+    for (ServiceName name : settings.get(SettingsTable.USES).orElse(List.of())) {
+      String place = String.valueOf(settings.origin(SettingsTable.USES));
+      checkService(place, name.product(), name.service(), true, snapshot);
+    }
     for (FileSpec file : files) {
       String place = SafeText.escape(file.path().toString());
       file.renderer().warnings(snapshot).forEach(warning -> warn("%s: %s", place, warning));

@@ -41,6 +41,7 @@ _serf_handler() {
 |agent|event|members|render|services|why|doctor|;--observe=;
 |agent|drain|undrain|doctor|;--service=;
 |agent|doctor|;--services-dir=;FILE
+|agent|doctor|;--uses=;
 |agent|event|members|render|why|doctor|;--default-files=;on off
 |agent|event|members|render|why|doctor|;--file=;
 |agent|event|members|render|why|doctor|;--hosts-slots=;

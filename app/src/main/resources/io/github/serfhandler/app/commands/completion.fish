@@ -27,6 +27,7 @@ complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "ren
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "services" "why" "doctor"' -l observe -x -d 'products of which only the service public is written'
 complete -c serf-handler -n '__serf_handler_typed "agent" "drain" "undrain" "doctor"' -l service -x -d 'service that this node runs and announces; may be repeated'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l services-dir -r -F -d 'directory with service definitions of Consul, as JSON files'
+complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l uses -x -d 'services that this node must reach (default: those that its files name)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l default-files -x -a 'on off' -d 'keep services.json, services.yml and fakedhosts.txt (default on)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l file -x -d 'file to write, as haproxy, nginx, hosts or template; may be repeated'
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l hosts-slots -x -d 'names for each service in fakedhosts.txt (default 4)'

@@ -42,6 +42,8 @@ _serf-handler() {
     flags+=('*--service=[service that this node runs and announces; may be repeated]:SERVICE\[\:PORT\]:()')
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--services-dir=[directory with service definitions of Consul, as JSON files]:DIR:_files')
+  [[ $command == ('agent'|'doctor') ]] &&
+    flags+=('*--uses=[services that this node must reach (default\: those that its files name)]:PRODUCT/SERVICE\[,...\]:()')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
     flags+=('*--default-files=[keep services.json, services.yml and fakedhosts.txt (default on)]:on|off:(on off)')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&

@@ -195,10 +195,14 @@ class ProblemsIT {
     Waiting.until("no problem of the other", () -> assertThat(problems(well)).isEmpty());
   }
 
-  /** A stopped serf-handler, a node that runs apart after a restart, and a service that fails. */
+  /**
+   * A service that its user does not reach, a stopped serf-handler, a node that runs apart after a
+   * restart, and a service that fails.
+   */
   @Test
   void namesWhatIsWrongBetweenNodesUntilItIsMended() throws Exception {
-    String service = "shop/web:" + FreePort.find();
+    int port = FreePort.find();
+    String service = "shop/web:" + port;
     List<SerfNode> nodes =
         serf.startJoined(
             List.of(
@@ -212,6 +216,7 @@ class ProblemsIT {
         "here.yml",
         """
         services: [{name: shop/web, port: %1$d, checks: [{tcp: "127.0.0.1:%1$d", interval: 1s}]}]
+        uses: [shop/web]
         """
             .formatted(web.getLocalPort()));
     String[][] flags =
@@ -232,6 +237,17 @@ class ProblemsIT {
         "the others to be known",
         () ->
             assertThat(conf.text(".serf-handler/nodes.json").split("\"handler\":true")).hasSize(3));
+    Waiting.until(
+        "what another node does not reach",
+        () -> {
+          Run status = Run.of(with(flags[2], "status"));
+          assertThat(status.out())
+              .startsWith("warning   here: reaches 1 of 2 instances of shop/web")
+              .contains("silent: connection refused", "let it listen on all addresses");
+          assertThat(status.status()).isEqualTo(1);
+          assertThat(metrics(api)).contains("kind=\"reach\"");
+        });
+    ServerSocket other = new ServerSocket(port);
     Waiting.until(
         "no problem",
         () ->
@@ -277,7 +293,8 @@ class ProblemsIT {
     PackagedProgram waiting = programs.start(with(flags[1], "status", "--wait", "--timeout=5m"));
     unused = agent(flags[1]);
     nodes.get(2).join(here);
-    try (ServerSocket again = new ServerSocket(web.getLocalPort())) {
+    try (other;
+        ServerSocket again = new ServerSocket(web.getLocalPort())) {
       assertThat(again.isBound()).isTrue();
       Waiting.until(
           "no problems",

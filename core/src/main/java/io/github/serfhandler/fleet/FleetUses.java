@@ -1,0 +1,292 @@
+package io.github.serfhandler.fleet;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryEnd;
+import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Which services the nodes use and reach: their answers to the Serf query {@link #QUERY}.
+ * Immutable.
+ *
+ * <pre>{@code
+ * ["shop/web"]                                      the question; these come first in the answer
+ * {"uses": [["shop/web", "HAProxy", 3, 2, "", {"no answer": ["web2"]}], …], "more": true}
+ * }</pre>
+ *
+ * @param uses by the name of the node that has answered
+ * @param cut the nodes that use more services than their answer has room for
+ */
+public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut) {
+  /** The name of the query. */
+  public static final String QUERY = "service_uses";
+
+  /** Before the first question. */
+  public static final FleetUses NONE = new FleetUses(Map.of(), Set.of());
+
+  /** Serf allows 1,024 with the name of the node and some numbers. */
+  private static final int MAX_BYTES = 860;
+
+  /** For the names of the nodes in one entry, and of the services in a question. */
+  private static final int MAX_NAME_BYTES = 300;
+
+  private static final int MAX_TEXT = 80;
+  private static final String GUESS = "g";
+  private static final String DOUBT = "d";
+
+  public FleetUses {
+    uses = Map.copyOf(uses);
+    cut = Set.copyOf(cut);
+  }
+
+  /** Returns the alive nodes that know this query and {@link ReachQuery}, as their tags show. */
+  public static Set<String> answering(Catalog members) {
+    return members.nodes().stream()
+        .filter(node -> node.status() == MemberStatus.ALIVE && node.tags().containsKey(Node.RECORD))
+        .map(Node::name)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /**
+   * Asks all nodes, while the caller goes on. If the Serf agent is away, nobody answers.
+   *
+   * @param isExpected whether to wait for a node; without any, there is no question
+   * @param first the services that answers should not leave out
+   */
+  public static CompletableFuture<FleetUses> ask(
+      SerfClient client,
+      Catalog members,
+      Predicate<String> isExpected,
+      Collection<String> first,
+      QueryEnd end) {
+    List<String> expected = answering(members).stream().filter(isExpected).toList();
+    if (expected.isEmpty()) {
+      return CompletableFuture.completedFuture(NONE);
+    }
+    byte[] names = JsonArray.ofTexts(fitting(first, MAX_NAME_BYTES)).compact().getBytes(UTF_8);
+    QueryRequest.Builder question = QueryRequest.builder(QUERY).payload(Payload.of(names)).end(end);
+    FleetQuery nodes = new FleetQuery(client, members.nodes().stream().map(Node::name).toList());
+    return CompletableFuture.supplyAsync(() -> parse(nodes.all(question, expected).answers()))
+        .exceptionally(e -> NONE);
+  }
+
+  /** Returns the services of which a node says that it does not reach them. */
+  static Set<String> troubled(FleetStatus status) {
+    return status.answers().values().stream()
+        .flatMap(answer -> answer.problems().stream())
+        .filter(problem -> problem.kind() == Kind.REACH)
+        .map(Problem::about)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  private static List<String> fitting(Collection<String> names, int bytes) {
+    List<String> fitting = new ArrayList<>();
+    int room = bytes;
+    for (String name : names) {
+      room -= JsonValue.of(name).compact().getBytes(UTF_8).length + 1;
+      if (room >= 0) {
+        fitting.add(name);
+      }
+    }
+    return fitting;
+  }
+
+  /** Returns the answer of a node: first what is wrong, then what is asked for, then the rest. */
+  static byte[] answer(List<ServiceUse> own, byte[] question) {
+    Set<String> first = new HashSet<>();
+    try {
+      JsonValue.parseMessage(question).asArray().forEach(name -> first.add(name.asText()));
+    } catch (JsonException e) {
+      first.clear(); // Somebody has typed: serf query service_uses
+    }
+    List<ServiceUse> ordered = new ArrayList<>(own);
+    ordered.sort(
+        Comparator.comparing((ServiceUse use) -> use.isWell() || use.isGuess())
+            .thenComparing(use -> !first.contains(use.service()))
+            .thenComparing(use -> use.isWell() && !use.isInDoubt()));
+    List<JsonValue> entries = new ArrayList<>();
+    int room = MAX_BYTES;
+    for (ServiceUse use : ordered) {
+      JsonValue entry = json(use);
+      room -= entry.compact().getBytes(UTF_8).length + 1;
+      if (room < 0) {
+        break;
+      }
+      entries.add(entry);
+    }
+    JsonObject.Builder answer = JsonObject.builder().put("uses", JsonArray.of(entries));
+    return (room < 0 ? answer.put("more", true) : answer).build().compact().getBytes(UTF_8);
+  }
+
+  private static JsonValue json(ServiceUse use) {
+    List<JsonValue> values = new ArrayList<>();
+    values.add(JsonValue.of(use.service()));
+    values.add(JsonValue.of(use.program()));
+    values.add(JsonValue.of((long) use.instances()));
+    if (!use.isWell() || use.isInDoubt()) {
+      values.add(JsonValue.of((long) use.reached()));
+      values.add(JsonValue.of((use.isGuess() ? GUESS : "") + (use.isInDoubt() ? DOUBT : "")));
+      JsonObject.Builder reasons = JsonObject.builder();
+      List<Map.Entry<String, List<String>>> first =
+          use.byReason().entrySet().stream().limit(3).toList();
+      for (Map.Entry<String, List<String>> one : first) {
+        reasons.put(
+            SafeText.shorten(one.getKey(), MAX_TEXT),
+            JsonArray.ofTexts(fitting(one.getValue(), MAX_NAME_BYTES / first.size())));
+      }
+      values.add(reasons.build());
+    }
+    return JsonArray.of(values);
+  }
+
+  /** Reads answers, which any member can have sent; leaves out those that are none. */
+  static FleetUses parse(Map<String, Payload> answers) {
+    Map<String, List<ServiceUse>> uses = new HashMap<>();
+    Set<String> cut = new HashSet<>();
+    answers.forEach(
+        (node, answer) -> {
+          try {
+            JsonValue json = JsonValue.parseMessage(answer.bytes());
+            List<ServiceUse> found = new ArrayList<>();
+            json.required("uses").asArray().forEach(one -> found.add(use(node, one)));
+            uses.put(node, List.copyOf(found));
+            if (json.member("more").isPresent()) {
+              cut.add(node);
+            }
+          } catch (JsonException | IllegalArgumentException | ArithmeticException e) {
+            return; // Another program answers there.
+          }
+        });
+    return new FleetUses(uses, cut);
+  }
+
+  private static ServiceUse use(String node, JsonValue json) {
+    List<JsonValue> values = json.asArray().elements();
+    boolean isWell = values.size() == 3;
+    if (!isWell && values.size() < 6) {
+      throw new IllegalArgumentException("values are missing");
+    }
+    String service = values.get(0).asText();
+    String[] names = service.split("/", -1);
+    int instances = Math.toIntExact(values.get(2).asLong());
+    int reached = isWell ? instances : Math.toIntExact(values.get(3).asLong());
+    if (names.length != 2
+        || !NameRules.isLegal(names[0])
+        || !NameRules.isLegal(names[1])
+        || reached < 0
+        || reached > instances) {
+      throw new IllegalArgumentException("not the use of a service");
+    }
+    String marks = isWell ? "" : values.get(4).asText();
+    SortedMap<String, String> unreached = new TreeMap<>();
+    (isWell ? JsonObject.EMPTY : values.get(5).asObject())
+        .members()
+        .forEach(
+            (reason, nodes) ->
+                nodes.asArray().forEach(name -> unreached.put(text(name.asText()), text(reason))));
+    return new ServiceUse(
+        node,
+        text(values.get(1).asText()),
+        service,
+        instances,
+        reached,
+        unreached,
+        marks.contains(GUESS),
+        marks.contains(DOUBT));
+  }
+
+  /** Returns a text of another node as it may be shown. */
+  static String text(String foreign) {
+    return SafeText.shorten(SafeText.replace(foreign, ' '), MAX_TEXT);
+  }
+
+  /** Returns the same with what a node knows now, and without nodes that are not alive. */
+  FleetUses with(String self, List<ServiceUse> own, Catalog members) {
+    Map<String, List<ServiceUse>> all = new HashMap<>(uses);
+    all.keySet()
+        .removeIf(
+            name -> members.node(name).filter(one -> one.status() == MemberStatus.ALIVE).isEmpty());
+    all.put(self, own);
+    Set<String> others = new HashSet<>(cut);
+    others.remove(self);
+    return new FleetUses(all, others);
+  }
+
+  /** Returns the uses of all nodes, by service and node. */
+  public List<ServiceUse> all() {
+    return uses.values().stream()
+        .flatMap(List::stream)
+        .sorted(Comparator.comparing(ServiceUse::service).thenComparing(ServiceUse::node))
+        .toList();
+  }
+
+  /** Returns whether some node does not know yet whether it reaches a service that it needs. */
+  public boolean isInDoubt() {
+    return all().stream().anyMatch(use -> use.isInDoubt() && !use.isGuess());
+  }
+
+  /**
+   * Returns problems with those of these uses. What a node says of its own use is weighed again, as
+   * it does not know what other users see; it stays as it is where its answer lacks the service.
+   */
+  public List<Problem> judge(List<Problem> told) {
+    Map<String, List<ServiceUse>> users =
+        all().stream()
+            .collect(Collectors.groupingBy(ServiceUse::service, TreeMap::new, Collectors.toList()));
+    List<Problem> problems = new ArrayList<>();
+    Map<List<String>, Long> since = new HashMap<>();
+    for (Problem problem : told) {
+      List<String> others = new ArrayList<>(problem.nodes());
+      if (problem.kind() == Kind.REACH) {
+        others.forEach(node -> since.put(List.of(node, problem.about()), problem.since()));
+        others.removeIf(node -> tellsOf(node, problem.about()));
+      }
+      if (problem.kind() != Kind.REACH || !others.isEmpty()) {
+        problems.add(problem.on(others));
+      }
+    }
+    users.forEach(
+        (service, all) -> {
+          for (ServiceUse use : all) {
+            if (!use.isWell()) {
+              long time = since.getOrDefault(List.of(use.node(), service), 0L);
+              problems.add(use.problem(all).found(time));
+            }
+          }
+        });
+    return problems;
+  }
+
+  private boolean tellsOf(String node, String service) {
+    List<ServiceUse> own = uses.get(node);
+    return own != null
+        && (!cut.contains(node) || own.stream().anyMatch(use -> use.service().equals(service)));
+  }
+}

@@ -1,0 +1,240 @@
+package io.github.serfhandler.fleet;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.files.Unreached;
+import io.github.serfhandler.fleet.OwnReach.Target;
+import io.github.serfhandler.fleet.ReachQuery.Doubt;
+import io.github.serfhandler.fleet.UsedServices.Use;
+import io.github.serfhandler.health.UseQuery;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.util.Connections;
+import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Finds out whether this node reaches the services that it {@link UsedServices uses}, and tells
+ * whoever asks. Thread-safe. The thread {@code reach} makes the connections that {@link OwnReach}
+ * wants, at most ten a second; a node that uses nothing has no thread.
+ */
+public final class ReachWatch implements AutoCloseable {
+  private static final int AT_ONCE = 10;
+  private static final long NANOS_PER_CONNECTION = Duration.ofMillis(100).toNanos();
+
+  /** Time for the first packet to be lost, and sent again. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  /** Templates and load balancers do not tell when they use or reach something else. */
+  private static final long LOOK_NANOS = Duration.ofSeconds(1).toNanos();
+
+  /** How old a connection may be that proves that an instance can be used. */
+  private static final long PROOF_NANOS = Duration.ofSeconds(10).toNanos();
+
+  private final UsedServices services = new UsedServices();
+  private final LongSupplier nanoTime;
+  private final System.Logger log;
+  private final WorkerThread worker = new WorkerThread();
+  private volatile Supplier<List<Unreached>> balancers = List::of;
+  private volatile Snapshot latest = Snapshot.of(View.EMPTY);
+  private volatile List<ServiceUse> uses = List.of();
+  private volatile boolean started;
+
+  @GuardedBy("this")
+  private final OwnReach reach = new OwnReach(new Random());
+
+  /** What {@link #reach} follows. */
+  @GuardedBy("this")
+  private Snapshot snapshot = latest;
+
+  @GuardedBy("this")
+  private Map<String, Use> used = Map.of();
+
+  // Of the worker.
+  private long nextConnection;
+  private Map<String, String> logged = Map.of();
+
+  ReachWatch(LongSupplier nanoTime, System.Logger log) {
+    this.nanoTime = nanoTime;
+    this.log = log;
+    this.nextConnection = nanoTime.getAsLong();
+  }
+
+  /**
+   * Uses these settings from now on.
+   *
+   * @param named the services that this node uses; empty to take them from files and questions
+   * @param unreached returns what the load balancers of the files do not reach
+   */
+  public void configure(
+      Optional<List<ServiceName>> named,
+      List<FileSpec> files,
+      Supplier<List<Unreached>> unreached) {
+    services.configure(named, files);
+    balancers = unreached;
+    wake();
+  }
+
+  /** Notes that a program has asked for a service that exists, as in {@code shop/web}. Fast. */
+  public void asked(String service) {
+    if (services.asked(service) && uses.stream().noneMatch(use -> use.service().equals(service))) {
+      wake();
+    }
+  }
+
+  /** Takes the present instances. Does not wait. */
+  @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
+  void read(Snapshot next) {
+    if (next != latest) {
+      latest = next;
+      wake();
+    }
+  }
+
+  private void wake() {
+    if (!started && services.isPossible()) {
+      start();
+    }
+    worker.signal();
+  }
+
+  private synchronized void start() {
+    if (!started) {
+      started = true;
+      worker.start("reach", this::step, log);
+    }
+  }
+
+  @GuardedBy("this")
+  @SuppressWarnings("ReferenceEquality") // As above.
+  private void follow(long now) {
+    Snapshot next = latest;
+    Map<String, Use> present = services.in(next.view(), now);
+    if (next != snapshot || !present.equals(used)) {
+      snapshot = next;
+      used = present;
+      reach.follow(next, present, now);
+    }
+    reach.told(balancers.get(), now);
+  }
+
+  /** Makes the connections that are due, and returns the nanoseconds until the next call. */
+  private long step() throws InterruptedException {
+    long begin = nanoTime.getAsLong();
+    Map<Target, InetSocketAddress> due = new HashMap<>();
+    synchronized (this) {
+      follow(begin);
+      for (Target one : reach.due(begin - nextConnection < 0 ? 0 : AT_ONCE, begin)) {
+        due.put(one, new InetSocketAddress(one.instance().addr(), one.instance().port()));
+      }
+    }
+    Map<Target, String> failures =
+        due.isEmpty() ? Map.of() : worker.interruptibly(() -> Connections.failures(due, TIMEOUT));
+    if (!due.isEmpty()) {
+      nextConnection = begin + due.size() * NANOS_PER_CONNECTION;
+    }
+    long now = nanoTime.getAsLong();
+    long wait;
+    synchronized (this) {
+      for (Target one : due.keySet()) {
+        reach.tried(one, failures.getOrDefault(one, ""), begin);
+      }
+      uses = List.copyOf(reach.uses(now));
+      wait = Math.max(reach.remaining(now), nextConnection - now);
+    }
+    logChanges();
+    return Math.max(0, Math.min(wait, LOOK_NANOS));
+  }
+
+  private void logChanges() {
+    Map<String, String> found = new HashMap<>();
+    for (Problem problem : problems()) {
+      found.put(problem.about(), problem.text());
+      if (!problem.text().equals(logged.get(problem.about()))) {
+        log.log(Level.WARNING, problem.toString());
+      }
+    }
+    for (ServiceUse use : uses) {
+      if (use.isWell() && logged.containsKey(use.service())) {
+        log.log(Level.INFO, "this node reaches all instances of " + use.service() + " again");
+      }
+    }
+    logged = found;
+  }
+
+  /** Returns what this node sees of the services that it uses. */
+  List<ServiceUse> uses() {
+    return uses;
+  }
+
+  /** Returns what it does not reach, as if nobody else used the services; without guesses. */
+  List<Problem> problems() {
+    return uses.stream()
+        .filter(use -> !use.isWell() && !use.isGuess())
+        .map(use -> use.problem(List.of()))
+        .toList();
+  }
+
+  /** Returns the answer to a query. Does not wait for connections: who asks, asks again. */
+  byte[] answer(ReachQuery query) {
+    List<Doubt> doubts = new ArrayList<>();
+    synchronized (this) {
+      long now = nanoTime.getAsLong();
+      follow(now);
+      query
+          .seconds()
+          .forEach(
+              (node, seconds) ->
+                  doubts.addAll(
+                      reach.doubts(
+                          instance -> instance.node().equals(node),
+                          Duration.ofSeconds(seconds).toNanos(),
+                          now)));
+    }
+    worker.signal();
+    return ReachQuery.answer(doubts);
+  }
+
+  /** Returns why this node does not reach what a query wants to be in use; empty if it does. */
+  public String unreached(UseQuery query) {
+    List<Doubt> doubts;
+    synchronized (this) {
+      long now = nanoTime.getAsLong();
+      follow(now);
+      doubts = reach.doubts(instance -> isAbout(query, instance), PROOF_NANOS, now);
+    }
+    worker.signal();
+    if (!doubts.isEmpty()) {
+      return "it does not reach " + doubts.get(0).reason();
+    }
+    return uses.stream() // What only a load balancer finds: the answers to its checks.
+        .filter(use -> !use.isGuess() && use.unreached().containsKey(query.node()))
+        .filter(use -> query.isAbout(use.service()))
+        .map(use -> "it does not reach " + use.service() + ": " + use.unreached().get(query.node()))
+        .findFirst()
+        .orElse("");
+  }
+
+  private static boolean isAbout(UseQuery query, Instance instance) {
+    return instance.node().equals(query.node())
+        && query.isAbout(instance.source().product() + "/" + instance.source().service());
+  }
+
+  @Override
+  public void close() {
+    worker.close();
+  }
+}
