@@ -53,7 +53,8 @@ final class TrainingRun {
     }
     if (command.equals("agent")) {
       int api = freePort();
-      String ports = "api.listen: 127.0.0.1:%d%ndns.listen: 127.0.0.1:%d%n";
+      // The services are made up: no connections to their ports.
+      String ports = "api.listen: 127.0.0.1:%d%ndns.listen: 127.0.0.1:%d%nuses: []%n";
       Files.writeString(settings, ports.formatted(api, freePort()), StandardOpenOption.APPEND);
       new CannedClient(api).start();
     }

@@ -46,7 +46,7 @@ public final class LocalFleet {
 
   public static FakeMember member(int i) {
     return FakeMember.named("node" + i)
-        .withAddr("10." + (i >> 16) + "." + ((i >> 8) & 255) + "." + (i & 255))
+        .withAddr("127." + (10 + (i >> 16)) + "." + ((i >> 8) & 255) + "." + (i & 255))
         .withTags(tags(i));
   }
 

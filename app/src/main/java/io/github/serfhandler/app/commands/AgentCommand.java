@@ -132,6 +132,9 @@ final class AgentCommand {
         new InetSocketAddress(InetAddress.getLoopbackAddress(), DevCluster.FIRST_RPC_PORT);
     int offset = Math.floorMod(agent.hashCode() - usual.hashCode(), DNS_PORT - API_PORT);
     Settings own = settings.withAgent(agent, "--dev");
+    if (own.get(SettingsTable.USES).isEmpty()) { // Nothing listens for the services of the example.
+      own = own.with(SettingsTable.USES, List.of(), "--dev");
+    }
     own = withPort(own, SettingsTable.DNS_LISTEN, DNS_PORT + offset);
     return withPort(own, SettingsTable.API_LISTEN, API_PORT + offset);
   }
@@ -141,7 +144,7 @@ final class AgentCommand {
       throws IOException {
     return own.get(listen).isPresent()
         ? own
-        : own.withAddress(listen, DevCluster.freeAddress(port), "--dev");
+        : own.with(listen, DevCluster.freeAddress(port), "--dev");
   }
 
   private static Resident.Work work(Settings settings, List<HandlerProvider> providers) {

@@ -28,16 +28,15 @@ public final class Settings {
 
   /** Returns the same settings for the Serf agent at another address, which needs no key. */
   public Settings withAgent(InetSocketAddress rpcAddr, String origin) {
-    Settings changed = withAddress(SettingsTable.RPC_ADDR, rpcAddr, origin);
+    Settings changed = with(SettingsTable.RPC_ADDR, rpcAddr, origin);
     changed.values.remove(SettingsTable.RPC_AUTH);
     return changed;
   }
 
-  /** Returns the same settings with another address. */
-  public Settings withAddress(
-      Setting<InetSocketAddress> setting, InetSocketAddress address, String origin) {
+  /** Returns the same settings with another value of one. */
+  public <T> Settings with(Setting<T> setting, T value, String origin) {
     Map<Setting<?>, Value> changed = new HashMap<>(values);
-    changed.put(setting, new Value(address, new Origin(Origin.Source.FLAG, origin), ""));
+    changed.put(setting, new Value(value, new Origin(Origin.Source.FLAG, origin), ""));
     return new Settings(changed, loader);
   }
 

@@ -27,10 +27,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class UpgradeIT {
   /**
    * Warnings about edited or missing files, a version whose publisher has gone and, because the
-   * data was moved, about addresses.
+   * data was moved, about addresses and services that do not run.
    */
   private static final String EXPECTED =
-      ".*(shop/(edited|broken|missing|unmanaged).json|shop/limits version 2 is not in use|etcd http|other nodes cannot reach the peer port).*";
+      ".*(shop/(edited|broken|missing|unmanaged).json|shop/limits version 2 is not in use|etcd http|other nodes cannot reach the peer port|reaches 0 of).*";
 
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
