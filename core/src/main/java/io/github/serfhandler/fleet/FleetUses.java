@@ -4,13 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.NameRules;
-import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
@@ -28,8 +26,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -58,6 +54,7 @@ public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut) {
   private static final int MAX_NAME_BYTES = 300;
 
   private static final int MAX_TEXT = 80;
+  private static final String USES = "uses";
   private static final String GUESS = "g";
   private static final String DOUBT = "d";
 
@@ -66,44 +63,37 @@ public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut) {
     cut = Set.copyOf(cut);
   }
 
-  /** Returns the alive nodes that know this query and {@link ReachQuery}, as their tags show. */
-  public static Set<String> answering(Catalog members) {
-    return members.nodes().stream()
-        .filter(node -> node.status() == MemberStatus.ALIVE && node.tags().containsKey(Node.RECORD))
-        .map(Node::name)
-        .collect(Collectors.toCollection(TreeSet::new));
+  /** Returns the answer of a node to {@link NodeStatus#QUERY} that also says that it is a user. */
+  static byte[] ofUser(byte[] status) {
+    return JsonValue.parse(status)
+        .asObject()
+        .with(USES, JsonValue.of(true))
+        .compact()
+        .getBytes(UTF_8);
+  }
+
+  /** Returns whether an answer is {@link #ofUser}. */
+  static boolean isOfUser(byte[] status) {
+    return JsonValue.parseMessage(status).member(USES).isPresent();
   }
 
   /**
-   * Asks all nodes, while the caller goes on. If the Serf agent is away, nobody answers.
+   * Asks nodes that use services.
    *
-   * @param isExpected whether to wait for a node; without any, there is no question
-   * @param first the services that answers should not leave out
+   * @param status the services that it names as out of reach come first in the answers
    */
-  public static CompletableFuture<FleetUses> ask(
-      SerfClient client,
-      Catalog members,
-      Predicate<String> isExpected,
-      Collection<String> first,
-      QueryEnd end) {
-    List<String> expected = answering(members).stream().filter(isExpected).toList();
-    if (expected.isEmpty()) {
-      return CompletableFuture.completedFuture(NONE);
-    }
-    byte[] names = JsonArray.ofTexts(fitting(first, MAX_NAME_BYTES)).compact().getBytes(UTF_8);
-    QueryRequest.Builder question = QueryRequest.builder(QUERY).payload(Payload.of(names)).end(end);
-    FleetQuery nodes = new FleetQuery(client, members.nodes().stream().map(Node::name).toList());
-    return CompletableFuture.supplyAsync(() -> parse(nodes.all(question, expected).answers()))
-        .exceptionally(e -> NONE);
-  }
-
-  /** Returns the services of which a node says that it does not reach them. */
-  static Set<String> troubled(FleetStatus status) {
-    return status.answers().values().stream()
-        .flatMap(answer -> answer.problems().stream())
-        .filter(problem -> problem.kind() == Kind.REACH)
-        .map(Problem::about)
-        .collect(Collectors.toCollection(TreeSet::new));
+  static FleetUses ask(FleetQuery nodes, Set<String> users, FleetStatus status, QueryEnd end) {
+    Set<String> troubled =
+        status.answers().values().stream()
+            .flatMap(answer -> answer.problems().stream())
+            .filter(problem -> problem.kind() == Kind.REACH)
+            .map(Problem::about)
+            .collect(Collectors.toCollection(TreeSet::new));
+    byte[] names = JsonArray.ofTexts(fitting(troubled, MAX_NAME_BYTES)).compact().getBytes(UTF_8);
+    return parse(
+        nodes
+            .only(QueryRequest.builder(QUERY).payload(Payload.of(names)).end(end), users)
+            .answers());
   }
 
   private static List<String> fitting(Collection<String> names, int bytes) {
@@ -141,7 +131,7 @@ public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut) {
       }
       entries.add(entry);
     }
-    JsonObject.Builder answer = JsonObject.builder().put("uses", JsonArray.of(entries));
+    JsonObject.Builder answer = JsonObject.builder().put(USES, JsonArray.of(entries));
     return (room < 0 ? answer.put("more", true) : answer).build().compact().getBytes(UTF_8);
   }
 
@@ -175,7 +165,7 @@ public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut) {
           try {
             JsonValue json = JsonValue.parseMessage(answer.bytes());
             List<ServiceUse> found = new ArrayList<>();
-            json.required("uses").asArray().forEach(one -> found.add(use(node, one)));
+            json.required(USES).asArray().forEach(one -> found.add(use(node, one)));
             uses.put(node, List.copyOf(found));
             if (json.member("more").isPresent()) {
               cut.add(node);

@@ -1,7 +1,6 @@
 package io.github.serfhandler.fleet;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
@@ -18,6 +17,7 @@ import io.github.serfhandler.fleet.ClusterProblems.Evidence;
 import io.github.serfhandler.health.DownReasons;
 import io.github.serfhandler.problem.LastingProblems;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
@@ -29,7 +29,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -291,8 +290,9 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     try (SerfClient client = agent.get()) {
       StatusQuery query = new StatusQuery(client, seen, nodes);
       long time = clock.millis();
-      CompletableFuture<FleetUses> used = askForUses(client, seen.catalog());
-      accept(worker.interruptibly(() -> query.askAsAgent(time)), used.join());
+      accept(worker.interruptibly(() -> query.askAsAgent(time)));
+      accept(
+          wantsUses() ? worker.interruptibly(() -> query.uses(QueryEnd.TIMEOUT)) : FleetUses.NONE);
       // A package that was removed leaves it; other nodes would not miss this process.
       if (seen.catalog().node(seen.self()).filter(KnownNodes::isRemoved).isPresent()) {
         client.setTags(TagChange.none().delete(KnownNodes.REMOVED_TAG));
@@ -315,15 +315,18 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     return look != null && nanoTime.getAsLong() - look < LOOK_NANOS;
   }
 
-  /** Asks what the users of services see, if a person looks or one of them has a problem. */
-  private synchronized CompletableFuture<FleetUses> askForUses(SerfClient client, Catalog members) {
-    Set<String> troubled = FleetUses.troubled(status);
-    boolean isWanted = !troubled.isEmpty() || isRecent(watchedAt);
-    return FleetUses.ask(client, members, name -> isWanted, troubled, QueryEnd.TIMEOUT);
+  /** Returns whether a person looks, or a user does not reach a service. */
+  private synchronized boolean wantsUses() {
+    return isRecent(watchedAt)
+        || !reach.problems().isEmpty()
+        || status.problems(snapshot).stream().anyMatch(problem -> problem.kind() == Kind.REACH);
   }
 
-  private synchronized void accept(FleetStatus answers, FleetUses used) {
-    uses = used;
+  private synchronized void accept(FleetUses answers) {
+    uses = answers;
+  }
+
+  private synchronized void accept(FleetStatus answers) {
     known = answers.update(known);
     hasAnswers = true;
     status = answers;
@@ -359,15 +362,17 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     List<Problem> told = new ArrayList<>(problems.lastOwn());
     told.addAll(reach.problems());
     told.sort(Comparator.comparing(Problem::severity));
-    return NodeStatus.of(
-            version,
-            told,
-            seen.catalog(),
-            nodes,
-            own == null ? Map.of() : own.read(products),
-            own == null ? "" : own.fleet(products),
-            own == null ? List.of() : own.rollouts())
-        .payload();
+    byte[] answer =
+        NodeStatus.of(
+                version,
+                told,
+                seen.catalog(),
+                nodes,
+                own == null ? Map.of() : own.read(products),
+                own == null ? "" : own.fleet(products),
+                own == null ? List.of() : own.rollouts())
+            .payload();
+    return reach.uses().isEmpty() ? answer : FleetUses.ofUser(answer);
   }
 
   private synchronized List<Problem> clusterProblems() {

@@ -40,6 +40,9 @@ public final class StatusQuery {
 
   private final Map<String, NodeStatus> answers = new HashMap<>();
 
+  /** Those of them that use services. */
+  private final Set<String> users = new TreeSet<>();
+
   /** Creates a query that is not sent yet. */
   public StatusQuery(SerfClient client, Snapshot snapshot, KnownNodes known) {
     // As many as are remembered: the answers of very many nodes would fill the memory.
@@ -86,6 +89,15 @@ public final class StatusQuery {
    */
   FleetStatus askAsAgent(long now) {
     return ask(question(snapshot.self(), QueryEnd.TIMEOUT), Set.copyOf(asked), now);
+  }
+
+  /**
+   * Asks the nodes that have answered, and use services, what they see of them.
+   *
+   * @throws SerfException if the agent does not answer
+   */
+  public FleetUses uses(QueryEnd end) {
+    return FleetUses.ask(nodes, users, status(Map.of()), end);
   }
 
   /**
@@ -137,6 +149,9 @@ public final class StatusQuery {
             (node, answer) -> {
               try {
                 answers.put(node, NodeStatus.parse(answer.bytes()));
+                if (FleetUses.isOfUser(answer.bytes())) {
+                  users.add(node);
+                }
               } catch (JsonException | RejectedException e) {
                 return; // Another program answers there.
               }

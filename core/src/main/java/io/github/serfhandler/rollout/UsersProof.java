@@ -2,9 +2,9 @@ package io.github.serfhandler.rollout;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
-import io.github.serfhandler.fleet.FleetUses;
 import io.github.serfhandler.fleet.ReachQuery;
 import io.github.serfhandler.fleet.ReachQuery.Doubt;
 import io.github.serfhandler.json.JsonException;
@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -89,7 +90,7 @@ final class UsersProof {
             seconds.put(node, answer.seconds() + 1);
           }
         });
-    Set<String> users = seconds.isEmpty() ? Set.of() : FleetUses.answering(members);
+    Set<String> users = seconds.isEmpty() ? Set.of() : alive(members);
     if (!users.isEmpty()) {
       ask(ReachQuery.of(seconds), users, members);
     }
@@ -106,13 +107,21 @@ final class UsersProof {
         });
   }
 
+  private static Set<String> alive(Catalog members) {
+    return members.nodes().stream()
+        .filter(node -> node.status() == MemberStatus.ALIVE)
+        .map(Node::name)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
   private static boolean hasPort(Node node) {
     return node.services().stream().anyMatch(service -> service.port() != 0);
   }
 
   private void ask(ReachQuery query, Set<String> users, Catalog members) {
     Set<String> expected = new HashSet<>(users);
-    expected.removeIf(user -> silences.merge(user, 1, Integer::sum) > QUESTIONS);
+    expected.removeIf(
+        user -> silences.merge(user, 1, Integer::sum) > QUESTIONS && !doubts.containsKey(user));
     host.query(
         QueryRequest.builder(ReachQuery.NAME)
             .payload(Payload.of(query.payload()))

@@ -1,6 +1,5 @@
 package io.github.serfhandler.rollout;
 
-import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
@@ -12,15 +11,14 @@ import io.github.serfhandler.fleet.ReachQuery;
 import io.github.serfhandler.fleet.ReachQuery.Doubt;
 import java.net.InetAddress;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** A node that leads rollouts in a simulated fleet. All messages arrive at once. */
 final class SimulatedHost implements RolloutLead.Host {
@@ -32,8 +30,9 @@ final class SimulatedHost implements RolloutLead.Host {
 
   int queries;
 
-  /** Returns what nodes answer to a {@link ReachQuery}, by their names; null if they know none. */
-  @Nullable Function<ReachQuery, Map<String, List<Doubt>>> users;
+  /** Returns what nodes answer to a {@link ReachQuery}, by their names. */
+  Function<ReachQuery, Map<String, List<Doubt>>> users =
+      query -> known().collect(Collectors.toMap(node -> node.name, node -> List.of()));
 
   final List<Update> published = new ArrayList<>();
 
@@ -58,27 +57,21 @@ final class SimulatedHost implements RolloutLead.Host {
     if (isAway) {
       throw new SerfConnectionException("cannot reach the Serf agent", true, null);
     }
-    return known().map(this::member).toList();
+    return known().map(SimulatedHost::member).toList();
   }
 
   private Stream<SimulatedNode> known() {
     return fleet.nodes.stream().filter(node -> !isAlone || node.name.equals(name));
   }
 
-  private Member member(SimulatedNode node) {
+  private static Member member(SimulatedNode node) {
     String services =
         String.join(",", node.services.stream().map(each -> "shop/" + each + ":80").toList());
-    Map<String, String> tags =
-        new HashMap<>(
-            Map.of("products", "shop", "svc", services, "down", node.isDown() ? services : ""));
-    if (users != null) {
-      tags.put(Node.RECORD, "0123456789a");
-    }
     return new Member(
         node.name,
         InetAddress.getLoopbackAddress(),
         7946,
-        tags,
+        Map.of("products", "shop", "svc", services, "down", node.isDown() ? services : ""),
         node.looksAlive ? MemberStatus.ALIVE : MemberStatus.FAILED);
   }
 
@@ -89,13 +82,13 @@ final class SimulatedHost implements RolloutLead.Host {
       Set<String> expected,
       BiConsumer<String, Payload> answers) {
     QueryRequest request = question.build();
-    queries++;
-    if (users != null && request.name().equals(ReachQuery.NAME)) {
+    if (request.name().equals(ReachQuery.NAME)) {
       users
           .apply(ReachQuery.parse(request.payload().bytes()))
           .forEach((user, doubts) -> answers.accept(user, Payload.of(ReachQuery.answer(doubts))));
       return;
     }
+    queries++;
     TurnQuery query = TurnQuery.parse(request.payload().bytes()).query();
     for (SimulatedNode node : known().toList()) {
       if (!node.isUp

@@ -107,14 +107,9 @@ public record ClusterReport(
               ? before.next(self, snapshot.catalog(), /* isOtherAgent= */ false, now)
               : before.afterAbsence(self, snapshot.catalog(), now);
       CompletableFuture<DownReasons> reasons = reasons(client, snapshot);
-      CompletableFuture<FleetUses> uses =
-          FleetUses.ask(
-              client,
-              members,
-              name -> name.equals(self) ? isResident : known.hasHandler(name),
-              List.of(),
-              QueryEnd.ANSWERS);
-      FleetStatus status = new StatusQuery(client, snapshot, known).ask(isResident, now);
+      StatusQuery query = new StatusQuery(client, snapshot, known);
+      FleetStatus status = query.ask(isResident, now);
+      FleetUses uses = query.uses(QueryEnd.ANSWERS);
       KnownNodes latest = status.update(known);
       Evidence evidence = new Evidence(reasons.join(), latest, status.isFailedForOthers(self));
       List<Problem> found = new ArrayList<>(ClusterProblems.of(snapshot, evidence, now));
@@ -122,7 +117,7 @@ public record ClusterReport(
       own.removeIf(one -> one.kind() == Kind.REACH); // Its file has what others see, too.
       List<Problem> told = new ArrayList<>(status.problems(snapshot));
       told.addAll(unreached(status.answers().get(self), self));
-      found.addAll(uses.join().judge(told));
+      found.addAll(uses.judge(told));
       if (!isResident && before.self().equals(self)) {
         found.add(FleetStatus.silent(List.of(self)));
       }
@@ -142,7 +137,7 @@ public record ClusterReport(
                   .filter(name -> latest.hasHandler(name) || status.answers().containsKey(name))
                   .count(),
           status.rollouts(),
-          uses.join().isInDoubt());
+          uses.isInDoubt());
     }
   }
 
