@@ -155,7 +155,7 @@ final class LocalAnswers {
             state.check().name(),
             state.status() == HealthStatus.PENDING ? HealthStatus.CRITICAL : state.status(),
             state.check().options().notes(),
-            state.output(),
+            hasSecrets ? state.output() : state.publicOutput(),
             service)
         .with("Type", JsonValue.of(state.check().kind().name().toLowerCase(Locale.ROOT)))
         .with("Interval", definition.required("Interval"))

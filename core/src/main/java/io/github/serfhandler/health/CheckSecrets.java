@@ -58,6 +58,11 @@ final class CheckSecrets {
           "(?i)((?:pass(?:word|wd|phrase)?|pwd|secret|token|credentials?|api_?-?key|private_?-?key)[\"']?\\s*[:=]\\s*)"
               + "(?:\"[^\"]*\"?|'[^']*'?|[^\\s,;&{}\\[\\]]+)");
 
+  /** The password in an address, as in {@code postgres://app:hunter2@db}, and that of a header. */
+  private static final Pattern CREDENTIALS =
+      Pattern.compile(
+          "(://[^\\s/:@]*:)[^\\s/]+(?=@)|(\\b(?:Bearer|Authorization: Basic) )[\\w.~+/=-]{8,}");
+
   private static final Pattern CAPITALS = Pattern.compile("[A-Z_]+");
 
   private CheckSecrets() {}
@@ -78,15 +83,21 @@ final class CheckSecrets {
     for (String secret : text.isEmpty() ? List.<String>of() : secrets(spec)) {
       text = text.replace(secret, HIDDEN);
     }
-    return SECRET.matcher(text).replaceAll("$1" + HIDDEN);
+    return withoutPasswords(text);
+  }
+
+  private static String withoutPasswords(String text) {
+    return CREDENTIALS
+        .matcher(SECRET.matcher(text).replaceAll("$1" + HIDDEN))
+        .replaceAll("$1$2" + HIDDEN);
   }
 
   /**
-   * Returns a text for other nodes, where more people may read it: names and words stay, and the
-   * values of JSON and of {@code NAME=VALUE} do not.
+   * Returns a text for other nodes and all users of this one: names and words stay, and the values
+   * of JSON and of {@code NAME=VALUE} do not.
    */
   static String withoutValues(String text) {
-    return VALUE.matcher(text).replaceAll("$1" + HIDDEN);
+    return VALUE.matcher(withoutPasswords(text)).replaceAll("$1" + HIDDEN);
   }
 
   /** Returns what must not be shown, the longest first. */

@@ -16,4 +16,9 @@ public record CheckState(
     HealthStatus status,
     String output,
     Instant since,
-    String problem) {}
+    String problem) {
+  /** Returns the output for everybody, and for other nodes: its words, without values. */
+  public String publicOutput() {
+    return CheckSecrets.withoutValues(output);
+  }
+}

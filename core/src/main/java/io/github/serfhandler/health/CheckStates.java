@@ -162,7 +162,7 @@ final class CheckStates {
           check.hurry(nanoTime.getAsLong(), PROOF_NANOS);
         }
         if (check.status() == HealthStatus.CRITICAL) {
-          String output = check.state().output();
+          String output = check.state().publicOutput(); // Other nodes get it.
           return new ServiceProof.Result(
               hasPassed, service + " is critical" + (output.isEmpty() ? "" : ": " + output));
         } else if (!hasPassed && check.state().problem().isEmpty()) {

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -72,8 +73,17 @@ final class ServiceFiles {
     return status + " " + id;
   }
 
-  /** Returns the content of the status file, which {@code checks} reads. */
+  /** Returns the content of the status file that all users can read. */
   static String status(LocalServices services) {
+    return status(services, CheckSecrets::withoutValues);
+  }
+
+  /**
+   * Returns the content of a status file, which {@code checks} reads.
+   *
+   * @param shown returns what it shows of the output of a check
+   */
+  static String status(LocalServices services, UnaryOperator<String> shown) {
     List<CheckState> checks = services.checks();
     Map<String, List<CheckState>> ofServices =
         checks.stream().collect(Collectors.groupingBy(CheckState::serviceId));
@@ -89,18 +99,18 @@ final class ServiceFiles {
               .put("status", state.status().word())
               .put("drained", state.drained())
               .put("since", time(state.since()))
-              .put("reason", state.reason())
+              .put("reason", state.drained() ? state.reason() : shown.apply(state.reason()))
               .put(
                   "checks",
                   JsonArray.of(
                       ofServices.getOrDefault(service.id(), List.of()).stream()
-                          .map(ServiceFiles::json)
+                          .map(check -> json(check, shown))
                           .toList()))
               .build());
     }
     checks.stream()
         .filter(check -> LocalService.isNode(check.serviceId()))
-        .forEach(check -> all.add(ofNode(check)));
+        .forEach(check -> all.add(ofNode(check, shown)));
     services
         .drainedWithoutChecks()
         .forEach(
@@ -134,7 +144,7 @@ final class ServiceFiles {
   }
 
   /** Returns a check of the node in the place of a service. */
-  private static JsonObject ofNode(CheckState check) {
+  private static JsonObject ofNode(CheckState check, UnaryOperator<String> shown) {
     boolean configured = check.serviceId().equals(LocalService.CONFIGURED_NODE);
     return JsonObject.builder()
         .put("service", "the node")
@@ -143,18 +153,18 @@ final class ServiceFiles {
         .put("status", check.status().word())
         .put("drained", false)
         .put("since", time(check.since()))
-        .put("reason", check.status() == HealthStatus.PASSING ? "" : check.output())
-        .put("checks", JsonArray.of(json(check)))
+        .put("reason", check.status() == HealthStatus.PASSING ? "" : shown.apply(check.output()))
+        .put("checks", JsonArray.of(json(check, shown)))
         .build();
   }
 
-  private static JsonObject json(CheckState check) {
+  private static JsonObject json(CheckState check, UnaryOperator<String> shown) {
     return JsonObject.builder()
         .put("id", check.check().id())
         .put("kind", check.check().kind().name().toLowerCase(Locale.ROOT))
         .put("status", check.status().word())
         .put("since", time(check.since()))
-        .put("output", check.output())
+        .put("output", shown.apply(check.output()))
         .put("problem", check.problem())
         .build();
   }

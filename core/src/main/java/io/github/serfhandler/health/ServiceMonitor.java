@@ -6,6 +6,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.SerfInterruptedException;
 import io.github.serfhandler.discovery.FollowListener;
+import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.OwnFile;
 import io.github.serfhandler.problem.Problem;
@@ -41,6 +42,9 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
   /** The name of the status file in {@link OwnFile#FOLDER}. */
   public static final String STATUS_FILE = "checks.json";
 
+  /** The same with the values in the answers of applications, for root; only if there are some. */
+  public static final String PRIVATE_STATUS_FILE = "checks-private.json";
+
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
   /** The mean time between two changes of the tags, since each one is sent to all nodes. */
@@ -75,6 +79,7 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
   private final LocalServices services;
   private final SerfClient client;
   private final OwnFile statusFile;
+  private final OwnFile privateFile;
   private final CheckRunner runner = new CheckRunner();
   private final WorkerThread checker = new WorkerThread();
   private final WorkerThread announcer = new WorkerThread();
@@ -115,6 +120,7 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
     this.services = services;
     this.client = client;
     this.statusFile = new OwnFile(store, confDir, STATUS_FILE, LOG);
+    this.privateFile = new OwnFile(store, confDir, PRIVATE_STATUS_FILE, FileAccess.mode(0600), LOG);
     this.begin = now;
     this.nextChange = now;
     this.nextUrgent = now;
@@ -240,6 +246,11 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
       return nextStatus - now;
     }
     nextStatus = now + STATUS_NANOS;
+    if (services.checks().stream().allMatch(check -> check.output().equals(check.publicOutput()))) {
+      privateFile.remove();
+    } else {
+      privateFile.writeUnsynced(ServiceFiles.status(services, text -> text));
+    }
     statusFile.writeUnsynced(ServiceFiles.status(services));
     return WorkerThread.NEVER;
   }

@@ -105,6 +105,8 @@ class CheckSecretsTest {
           500 Error: {"db": "down", "password": "hunter2"} | 500 Error: {"db": "down", "password": ***} | 500 Error: {"db": ***, "password": ***}
           503 Error: cannot connect, DB_PASSWORD=hunter2 host=db1 | 503 Error: cannot connect, DB_PASSWORD=*** host=db1 | 503 Error: cannot connect, DB_PASSWORD=*** host=***
           500 Error: {"api_key": "hunt | 500 Error: {"api_key": *** | 500 Error: {"api_key": ***
+          500 Error: no postgres://app:p@ss@db1/shop | 500 Error: no postgres://app:***@db1/shop | 500 Error: no postgres://app:***@db1/shop
+          502 Error: sent Bearer eyJhbGci.x-y to http://a:80/ | 502 Error: sent Bearer *** to http://a:80/ | 502 Error: sent Bearer *** to http://a:80/
           503 Service Unavailable: the database db1:5432 is down | 503 Service Unavailable: the database db1:5432 is down | 503 Service Unavailable: the database db1:5432 is down
           """)
   void hidesValuesOfAnAnswer(String answer, String here, String elsewhere) {

@@ -18,6 +18,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -164,7 +165,14 @@ final class ChecksCommand {
   }
 
   private static Optional<JsonValue> status(Path confDir) {
-    return read(confDir, ServiceMonitor.STATUS_FILE);
+    Optional<JsonValue> status = read(confDir, ServiceMonitor.STATUS_FILE);
+    if (status.isEmpty() || !Files.isReadable(file(confDir, ServiceMonitor.PRIVATE_STATUS_FILE))) {
+      return status;
+    }
+    // An earlier version leaves the private one as it is.
+    return read(confDir, ServiceMonitor.PRIVATE_STATUS_FILE)
+        .filter(whole -> whole.member("pid").equals(status.get().member("pid")))
+        .or(() -> status);
   }
 
   /** Returns the status file if {@code agent} runs and keeps it. */

@@ -20,6 +20,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -283,6 +284,21 @@ class HealthIT {
         () ->
             assertThat(checks())
                 .contains("shop/web:80   critical", "1        " + "x".repeat(100) + "...\n"));
+    put(api, "check/fail/service:web?note=no+db:+dsn%3Dhunter2", "");
+    Waiting.until(
+        "values only for who may read the configuration",
+        () -> {
+          assertThat(checks()).contains("no db: dsn=hunter2");
+          assertThat(Run.of("services", "--rpc-addr=" + second.rpcAddr(), other.option()).out())
+              .doesNotContain("hunter2");
+          assertThat(temp.resolve("conf/.serf-handler/checks.json"))
+              .content()
+              .contains("dsn=***")
+              .doesNotContain("hunter2");
+        });
+    assertThat(
+            Files.getPosixFilePermissions(temp.resolve("conf/.serf-handler/checks-private.json")))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
     put(api, "service/deregister/web", "");
     Waiting.until("no service", () -> assertThat(tag("svc")).isEqualTo("svc = ,"));
   }
