@@ -9,6 +9,7 @@ import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.fleet.ReachQuery.Doubt;
 import io.github.serfhandler.fleet.UsedServices.Use;
 import io.github.serfhandler.util.Addresses;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -261,7 +262,10 @@ final class OwnReach {
             if (failure.isEmpty()) {
               reached++;
             } else {
-              unreached.put(target.instance().node(), failure);
+              InetAddress own = target.instance().source().addr();
+              unreached.put(
+                  target.instance().node(),
+                  own == null ? failure : failure + ServiceUse.AT + Addresses.text(own));
             }
           }
           uses.add(

@@ -46,6 +46,9 @@ public record ServiceUse(
     boolean isGuess,
     boolean isInDoubt) {
 
+  /** In a reason, before the address of an instance that does not have that of its node. */
+  static final String AT = " at ";
+
   public ServiceUse {
     unreached = Collections.unmodifiableSortedMap(new TreeMap<>(unreached));
   }
@@ -134,12 +137,14 @@ public record ServiceUse(
       return "open its port for this node, or say in the setting uses which services it needs";
     }
     List<String> reasons = List.copyOf(unreached.values());
-    if (reasons.stream().allMatch(Connections.REFUSED::equalsIgnoreCase)) {
+    if (reasons.stream().anyMatch(reason -> reason.startsWith("L7"))) {
+      return "see each step there: serf-handler why " + service;
+    } else if (reasons.stream().anyMatch(reason -> reason.contains(AT))) {
+      return "announce an address that other machines reach, or open the way to this one";
+    } else if (reasons.stream().allMatch(Connections.REFUSED::equalsIgnoreCase)) {
       return "let it listen on all addresses, not on 127.0.0.1 alone, and open its port in the"
           + " firewall";
     }
-    return reasons.stream().anyMatch(reason -> reason.startsWith("L7"))
-        ? "see each step there: serf-handler why " + service
-        : "open its port in the firewall, and check the network between the nodes";
+    return "open its port in the firewall, and check the network between the nodes";
   }
 }

@@ -117,6 +117,17 @@ class OwnReachTest {
   }
 
   @Test
+  void namesTheAddressOfAContainerThatOnlyItsOwnMachineReaches() {
+    closed.add("web1");
+    follow(NGINX, web(1, "svc=shop/web:172.17.0.3:80"));
+    List<String> unused = run(20);
+    assertThat(use().problem(List.of()))
+        .hasToString(
+            "lb1: nginx reaches 0 of 1 instance of shop/web: web1: connection refused at 172.17.0.3;"
+                + " announce an address that other machines reach, or open the way to this one");
+  }
+
+  @Test
   void forgetsAMachineThatWasRemoved() {
     closed.add("web2");
     follow(NGINX, web(1), web(2));
