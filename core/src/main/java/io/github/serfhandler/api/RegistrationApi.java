@@ -94,16 +94,7 @@ public final class RegistrationApi implements AutoCloseable {
   public void addTo(HttpServer server) {
     services.forgetOwners(server.hasSocket(), server.requiresToken());
     names.follow();
-    server.route("PUT", "/v1/agent/service/register", checked(this::register));
-    server.route("PUT", "/v1/agent/service/deregister/", change(this::deregister));
-    server.route("PUT", "/v1/agent/service/maintenance/", change(this::maintainService));
-    server.route("PUT", "/v1/agent/maintenance", change(this::maintainNode));
-    server.route("PUT", "/v1/agent/check/register", change(this::registerCheck));
-    server.route("PUT", "/v1/agent/check/deregister/", change(this::removeCheck));
-    server.route("PUT", "/v1/agent/check/pass/", report(HealthStatus.PASSING));
-    server.route("PUT", "/v1/agent/check/warn/", report(HealthStatus.WARNING));
-    server.route("PUT", "/v1/agent/check/fail/", report(HealthStatus.CRITICAL));
-    server.route("PUT", "/v1/agent/check/update/", change(this::update));
+    addChangesTo(server::route);
     server.route(
         "GET",
         "/v1/agent/services",
@@ -120,6 +111,26 @@ public final class RegistrationApi implements AutoCloseable {
     server.route("GET", "/v1/agent/service/", checked(this::service));
     server.route("GET", "/v1/agent/health/service/id/", this::healthOfId);
     server.route("GET", "/v1/agent/health/service/name/", this::healthOfName);
+  }
+
+  /** What takes endpoints, as a server does. */
+  public interface Routes {
+    /** See {@link HttpServer#route}. */
+    void route(String method, String path, RequestHandler handler);
+  }
+
+  /** Adds the endpoints that change something. */
+  public void addChangesTo(Routes server) {
+    server.route("PUT", "/v1/agent/service/register", checked(this::register));
+    server.route("PUT", "/v1/agent/service/deregister/", change(this::deregister));
+    server.route("PUT", "/v1/agent/service/maintenance/", change(this::maintainService));
+    server.route("PUT", "/v1/agent/maintenance", change(this::maintainNode));
+    server.route("PUT", "/v1/agent/check/register", change(this::registerCheck));
+    server.route("PUT", "/v1/agent/check/deregister/", change(this::removeCheck));
+    server.route("PUT", "/v1/agent/check/pass/", report(HealthStatus.PASSING));
+    server.route("PUT", "/v1/agent/check/warn/", report(HealthStatus.WARNING));
+    server.route("PUT", "/v1/agent/check/fail/", report(HealthStatus.CRITICAL));
+    server.route("PUT", "/v1/agent/check/update/", change(this::update));
   }
 
   /** The server listens, so that services can report from now on. */
@@ -295,11 +306,7 @@ public final class RegistrationApi implements AutoCloseable {
     boolean enabled = isEnabled(request);
     if (!request.sender().allowed()) {
       openAccess.requireOnlyApplications(by(request));
-      // One by one: a drain of the node would count for services that others add later.
-      services.services().forEach(state -> drain(state.service().toString(), enabled, request));
-      if (request.sender().user().isEmpty()) {
-        drain(LocalServices.APPLICATIONS, enabled, request);
-      }
+      services.drainEach(enabled, request.parameter("reason").orElse(""), by(request));
     } else {
       drain(LocalServices.ALL, enabled, request);
       if (!enabled) {

@@ -2,14 +2,17 @@ package io.github.serfhandler.health;
 
 import io.github.serfhandler.catalog.ServiceRegistration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The services of this node that are out of use by hand. Immutable.
@@ -50,8 +53,13 @@ record DrainedServices(Map<String, Drain> drains) {
 
   /** Returns these and another one. If that is drained already, only its reason changes. */
   DrainedServices with(String entry, Drain drain) {
+    return with(Set.of(entry), drain);
+  }
+
+  /** Returns these and others, which are drained together. */
+  DrainedServices with(Set<String> entries, Drain drain) {
     Map<String, Drain> all = new TreeMap<>(drains);
-    all.merge(entry, drain, Drain::with);
+    entries.forEach(entry -> all.merge(entry, drain, Drain::with));
     return new DrainedServices(all);
   }
 
@@ -78,48 +86,59 @@ record DrainedServices(Map<String, Drain> drains) {
   /** Returns whether one of the entries is about a service. */
   static boolean isAmong(
       Collection<String> entries, ServiceRegistration service, List<String> products) {
+    return entriesOf(service, products).stream().anyMatch(entries::contains);
+  }
+
+  /** Returns all entries that would be about a service. */
+  private static List<String> entriesOf(ServiceRegistration service, List<String> products) {
     String name = service.product() + "/" + service.service();
     String port = ":" + service.port();
     boolean isFirst =
         service.product().isEmpty()
             || (!products.isEmpty() && products.get(0).equals(service.product()));
-    return entries.contains(LocalServices.ALL)
-        || entries.contains(name)
-        || entries.contains(name + port)
-        || entries.contains(service.toString())
-        || (isFirst
-            && (entries.contains(service.service()) || entries.contains(service.service() + port)));
+    List<String> entries =
+        new ArrayList<>(List.of(LocalServices.ALL, name, name + port, service.toString()));
+    if (isFirst) {
+      entries.addAll(List.of(service.service(), service.service() + port));
+    }
+    return entries;
   }
 
   /**
    * Returns the drain of a service: the first one, with the first reason that people have given.
    *
+   * @param owner of the service; only drains of those who may change it count
    * @param products those of the node; an entry without a product is about the first one
    */
-  Optional<Drain> of(ServiceRegistration service, List<String> products) {
-    if (!isAmong(entries(), service, products)) {
+  Optional<Drain> of(ServiceRegistration service, Owner owner, List<String> products) {
+    if (drains.isEmpty()) {
       return Optional.empty(); // Nearly always, and faster.
     }
-    return new TreeMap<>(drains)
-        .entrySet().stream()
-            .filter(one -> isAmong(Set.of(one.getKey()), service, products))
-            .map(Map.Entry::getValue)
-            .reduce(
-                (one, other) ->
-                    new Drain(
-                        one.since.isBefore(other.since) ? one.since : other.since,
-                        one.reason.isEmpty() ? other.reason : one.reason,
-                        one.owner));
+    return entriesOf(service, products).stream()
+        .sorted()
+        .flatMap(entry -> Stream.ofNullable(drains.get(entry)))
+        .filter(drain -> drain.owner.mayChange(owner))
+        .reduce(
+            (one, other) ->
+                new Drain(
+                    one.since.isBefore(other.since) ? one.since : other.since,
+                    one.reason.isEmpty() ? other.reason : one.reason,
+                    one.owner));
   }
 
-  /** Returns the oldest entry that is about none of these services: they have ended. */
-  Optional<String> oldestWithout(List<ServiceRegistration> services, List<String> products) {
+  /**
+   * Returns the entries that are about none of these services, which have ended; the oldest first.
+   *
+   * @param by who must be allowed to change them
+   */
+  List<String> ended(List<ServiceRegistration> services, List<String> products, Owner by) {
+    Set<String> needed = new HashSet<>();
+    services.forEach(one -> needed.addAll(entriesOf(one, products)));
     return drains.entrySet().stream()
-        .filter(
-            entry ->
-                services.stream().noneMatch(one -> isAmong(Set.of(entry.getKey()), one, products)))
+        .filter(entry -> !needed.contains(entry.getKey()) && by.mayChange(entry.getValue().owner))
         .filter(entry -> !entry.getKey().startsWith(LocalServices.ALL))
-        .min(Map.Entry.comparingByValue(Comparator.comparing(Drain::since)))
-        .map(Map.Entry::getKey);
+        .sorted(Map.Entry.comparingByValue(Comparator.comparing(Drain::since)))
+        .map(Map.Entry::getKey)
+        .toList();
   }
 }

@@ -29,7 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Drains {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
-  private static final int MAX_DRAINED = 256;
+
+  /** How many drains are kept whose services have ended: these may return. */
+  private static final int MAX_ENDED = 256;
 
   private final Registrations registrations;
   private final Clock clock;
@@ -111,7 +113,7 @@ final class Drains {
   }
 
   private Optional<Drain> of(ServiceRegistration service, Owner owner) {
-    return drained.of(owner).of(service, registrations.products());
+    return drained.of(service, owner, registrations.products());
   }
 
   /** Returns the IDs of the services that are out of use by hand. */
@@ -178,26 +180,34 @@ final class Drains {
   }
 
   /**
-   * Drains a service, or changes the reason.
+   * Drains services, or changes the reason.
    *
    * @param reason for people; empty if there is none
    * @param known the services of the node
    */
-  void add(String service, String reason, List<ServiceRegistration> known, Owner by) {
-    String entry = registrations.full(service);
+  void add(List<String> services, String reason, List<ServiceRegistration> known, Owner by) {
+    Set<String> entries = services.stream().map(registrations::full).collect(Collectors.toSet());
     Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
     Drain drain = new Drain(now, CheckResult.of(HealthStatus.CRITICAL, reason).output(), by);
     change(
         present -> {
-          requireMayChange(present, entry::equals, by);
-          return withSpace(present, known).with(entry, drain);
+          requireMayChange(present, entries::contains, by);
+          return withoutOldest(present, known, by).with(entries, drain);
         });
   }
 
-  /** Ends the drain of a service, and those of its ports. */
-  void remove(String service, Owner by) {
-    String full = registrations.full(service);
-    Predicate<String> same = old -> isSame(registrations.full(old), full);
+  /** Ends the drains of services, and those of their ports. */
+  void remove(List<String> services, Owner by) {
+    Map<String, List<String>> byName =
+        services.stream()
+            .map(registrations::full)
+            .collect(Collectors.groupingBy(ServiceTags::withoutPort));
+    Predicate<String> same =
+        old -> {
+          String full = registrations.full(old);
+          return byName.getOrDefault(ServiceTags.withoutPort(full), List.of()).stream()
+              .anyMatch(one -> isSame(full, one));
+        };
     change(
         present -> {
           requireMayChange(present, same, by);
@@ -260,23 +270,17 @@ final class Drains {
   }
 
   /**
-   * Returns these services if there is space for another one, else without the oldest one that is
-   * none of the known services.
-   *
-   * @throws IllegalArgumentException if all of them are needed
+   * Forgets the oldest drains of services that have ended, if there are many. Those of the known
+   * services always have space, so nobody can keep others from a drain.
    */
-  private DrainedServices withSpace(DrainedServices present, List<ServiceRegistration> known) {
-    if (present.entries().size() < MAX_DRAINED) {
+  private DrainedServices withoutOldest(
+      DrainedServices present, List<ServiceRegistration> known, Owner by) {
+    if (present.entries().size() < MAX_ENDED) {
       return present;
     }
-    String unneeded =
-        present
-            .oldestWithout(known, registrations.products())
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "too many services are drained; bring some of them back first"));
-    return present.without(unneeded::equals);
+    List<String> ended = present.ended(known, registrations.products(), by);
+    int surplus = Math.max(0, ended.size() + 1 - MAX_ENDED);
+    return present.without(Set.copyOf(ended.subList(0, surplus))::contains);
   }
 
   /** Returns whether two entries are about the same service, and not about different ports. */

@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -298,6 +299,7 @@ public final class LocalServices {
     if (registrations.isFullFor(service)) {
       makePlace(service, by);
     }
+    makeSpace(service, by);
     Optional<Registration> old = tags.announced(service.id());
     boolean isUnverified = !by.isTrusted() && ownProducts().isEmpty();
     Registration added = registrations.register(service, by, isUnverified);
@@ -363,6 +365,21 @@ public final class LocalServices {
       return;
     }
     String id = failed.map(one -> one.service().id()).orElseGet(() -> newest.orElseThrow().id());
+    giveWay(id, added, reason);
+  }
+
+  /** No local user can fill the memory for registrations with long ones. */
+  @GuardedBy("this")
+  private void makeSpace(LocalService added, Owner by) {
+    Optional<Registration> leaving = registrations.givingSpaceTo(added, by);
+    while (leaving.isPresent()) {
+      giveWay(leaving.get().id(), added, "nobody has registered more text");
+      leaving = registrations.givingSpaceTo(added, by);
+    }
+  }
+
+  @GuardedBy("this")
+  private void giveWay(String id, LocalService added, String reason) {
     LOG.log(
         Level.WARNING,
         "%s is deregistered, as there is no space for %s, and %s"
@@ -404,6 +421,20 @@ public final class LocalServices {
    */
   public synchronized void forgetOwners(boolean hasUsers, boolean hasToken) {
     registrations.forgetOwners(hasUsers, hasToken);
+  }
+
+  /** Returns the IDs of the {@linkplain Registrations#guests guests}. */
+  synchronized Set<String> guests() {
+    return registrations.guests().stream().map(Registration::id).collect(Collectors.toSet());
+  }
+
+  /**
+   * Sets whether this node signs what it publishes. Then other nodes get no tags and metadata that
+   * any local user can have registered.
+   */
+  synchronized void signs(boolean hasKey) {
+    registrations.setSigning(hasKey);
+    changed();
   }
 
   /** Returns whether a service was registered without a token. */
@@ -613,7 +644,27 @@ public final class LocalServices {
    */
   public synchronized void drain(String service, String reason, Owner by) {
     requireMayChange(service, by);
-    drains.add(service, reason, report().known(), by);
+    drains.add(List.of(service), reason, report().known(), by);
+  }
+
+  /**
+   * Drains each registered service for a client without a token, or brings them back: a drain of
+   * the node would count for services that others add later.
+   *
+   * @throws NotAllowedException if he may not change all of them
+   */
+  public synchronized void drainEach(boolean isDrained, String reason, Owner by) {
+    requireMayChange(ALL, by);
+    List<String> entries = new ArrayList<>();
+    registrations.counted().forEach(one -> entries.add(one.place()));
+    if (by.equals(Owner.ANYBODY)) {
+      entries.add(APPLICATIONS);
+    }
+    if (isDrained) {
+      drains.add(entries, reason, report().known(), by);
+    } else {
+      drains.remove(entries, by);
+    }
   }
 
   @GuardedBy("this")
@@ -640,7 +691,7 @@ public final class LocalServices {
    */
   public synchronized void undrain(String service, Owner by) {
     requireMayChange(ServiceTags.withoutPort(service), by); // It also ends drains of all ports.
-    drains.remove(service, by);
+    drains.remove(List.of(service), by);
   }
 
   /** Returns whether {@link #ALL} is drained, so that no service can be brought back alone. */

@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  * that may do so.
  *
  * <p>Where the API needs no token, every local user can register. So a node that signs what it
- * publishes leaves out what was registered without a token.
+ * publishes leaves out what was registered without a token, here and in its record.
  */
 public final class MetadataPublisher implements FollowListener, AutoCloseable {
   /**
@@ -100,7 +100,7 @@ public final class MetadataPublisher implements FollowListener, AutoCloseable {
 
   private final Map<Service, Memory> memories = new HashMap<>();
 
-  /** Whether this node signs, as far as that matters. */
+  /** Whether this node signs. */
   private boolean signs;
 
   /** When each key that has changed may change {@link #BURST} times at once again. */
@@ -200,7 +200,20 @@ public final class MetadataPublisher implements FollowListener, AutoCloseable {
     this.clock = clock;
     this.random = random;
     this.log = log;
+    this.signs = signs(signer);
+    services.signs(signs);
     services.onMetadata(worker::signal);
+  }
+
+  private static boolean signs(UnaryOperator<Update> signer) {
+    try {
+      return signer
+          .apply(Update.of(new Key("any", "any"), 1, JsonObject.EMPTY))
+          .signature()
+          .isPresent();
+    } catch (RejectedException e) {
+      return false;
+    }
   }
 
   @Override
@@ -251,7 +264,7 @@ public final class MetadataPublisher implements FollowListener, AutoCloseable {
     Map<String, Service> ids = new HashMap<>();
     long needed = services.olderNodesIn();
     SortedMap<Service, Registered> registered =
-        needed > 0 ? new TreeMap<>() : registered(seen, ids);
+        needed > 0 && !signs ? new TreeMap<>() : registered(seen, ids);
     SortedMap<Service, String> problems = new TreeMap<>();
     Map<Service, Long> delays = new HashMap<>();
     long next = WorkerThread.NEVER;
@@ -280,6 +293,7 @@ public final class MetadataPublisher implements FollowListener, AutoCloseable {
         }
       }
     }
+    registered.forEach((service, one) -> warnOfUnsigned(service, one, problems));
     unpublished = problems;
     if (needed > 0) {
       return next;
@@ -297,6 +311,18 @@ public final class MetadataPublisher implements FollowListener, AutoCloseable {
       warnOnce(
           "the tags and metadata of this node's services are not published, because it does not"
               + " synchronise its configuration; set config.sync to on");
+    }
+  }
+
+  private void warnOfUnsigned(
+      Service service, Registered registered, Map<Service, String> problems) {
+    if (signs && !registered.all().equals(registered.signable())) {
+      problems.put(
+          service,
+          "they were registered without a token, and this node signs its configuration; set"
+              + " api.token, or write them in the settings (services)");
+      warnOnce(
+          "the tags and metadata that applications have registered without a token are not published, because this node signs its configuration; set api.token, or write them in the settings (services)");
     }
   }
 
@@ -350,6 +376,7 @@ public final class MetadataPublisher implements FollowListener, AutoCloseable {
     SortedMap<Service, Registered> all = new TreeMap<>();
     String firstProduct = seen.defaultProduct().orElse("");
     InetAddress node = seen.node(seen.self()).map(Node::addr).orElse(null);
+    Set<String> guests = services.guests();
     for (ServiceState state : services.services()) {
       LocalService service = state.service();
       String product = service.product().isEmpty() ? firstProduct : service.product();
@@ -358,6 +385,9 @@ public final class MetadataPublisher implements FollowListener, AutoCloseable {
       }
       Service name = new Service(product, service.name());
       ids.put(service.id(), name);
+      if (guests.contains(service.id())) {
+        continue;
+      }
       Registered instances =
           all.computeIfAbsent(name, unseen -> new Registered(new TreeMap<>(), new TreeMap<>()));
       String place = NodeMetadata.place(service.addr(), service.port());
@@ -412,10 +442,7 @@ public final class MetadataPublisher implements FollowListener, AutoCloseable {
 
     /** Returns why other nodes do not see what is registered; empty if they do, or will soon. */
     String problem() {
-      return signs && !registered.all().equals(registered.signable())
-          ? "they were registered without a token, and this node signs its configuration; set"
-              + " api.token, or write them in the settings (services)"
-          : memory.failure == null ? "" : memory.failure.reason();
+      return memory.failure == null ? "" : memory.failure.reason();
     }
 
     /** Publishes what is due, and returns the nanoseconds until the next call. */
@@ -533,12 +560,9 @@ public final class MetadataPublisher implements FollowListener, AutoCloseable {
       }
       try {
         Update next = sendable(key, plan);
-        if (next.signature().isPresent()
-            && !signs
-            && !registered.all().equals(registered.signable())) {
+        if (next.signature().isPresent() && !signs) { // The key could not be read at the start.
           signs = true;
-          warnOnce(
-              "the tags and metadata that applications have registered without a token are not published, because this node signs its configuration; set api.token, or write them in the settings (services)");
+          services.signs(true);
           return 0;
         }
         if (!round.seen().subscription().products().contains(key.product())) {

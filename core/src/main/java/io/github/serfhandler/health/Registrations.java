@@ -13,6 +13,7 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +65,7 @@ final class Registrations {
   final CheckStates checks;
 
   private List<String> products = List.of();
+  private boolean isSigning;
 
   /** The products of services that were registered without one, by their names. */
   private final Map<String, String> homes = new HashMap<>();
@@ -167,6 +170,16 @@ final class Registrations {
         .orElse(products.get(0));
   }
 
+  /** See {@link LocalServices#signs}. */
+  void setSigning(boolean hasKey) {
+    isSigning = hasKey;
+  }
+
+  /** Returns whether other nodes may get the tags and metadata of a service. */
+  boolean mayDescribe(Registration service) {
+    return !isSigning || !service.isWithoutToken();
+  }
+
   List<String> products() {
     return products;
   }
@@ -215,6 +228,22 @@ final class Registrations {
     return all().stream()
         .filter(one -> one.service.configured() || !configured.contains(one.place()))
         .toList();
+  }
+
+  /**
+   * Returns the services that are at the place of another one which their owner may not change, as
+   * the same port for UDP. Others see one instance there, and what it is says that owner alone; of
+   * two local users, the first.
+   */
+  Set<Registration> guests() {
+    Map<String, Owner> hosts = new HashMap<>();
+    List<Registration> all = all();
+    for (Registration one : all) {
+      hosts.merge(one.place(), one.owner(), (first, next) -> next.mayChange(first) ? next : first);
+    }
+    return all.stream()
+        .filter(one -> !one.owner().mayChange(hosts.getOrDefault(one.place(), Owner.ANYBODY)))
+        .collect(Collectors.toSet());
   }
 
   /** Returns the service of the settings that replaces one, or else that one itself. */
@@ -394,16 +423,32 @@ final class Registrations {
 
   /** Requires that the next services are not too long, or no longer than the present ones. */
   private void requireSpace(Map<String, Registration> next) {
-    long length = length(next);
-    if (length > MAX_LENGTH && length > length(services)) {
+    if (isTooLong(length(next.values()))) {
       throw new IllegalArgumentException(
           "the registrations of this node would have more than %d characters; use shorter checks, tags and metadata, or deregister some services"
               .formatted(MAX_LENGTH));
     }
   }
 
-  private static long length(Map<String, Registration> all) {
-    return all.values().stream()
+  private boolean isTooLong(long next) {
+    return next > MAX_LENGTH && next > length(services.values());
+  }
+
+  /** Returns a service that has to leave since all would be too long with one that registers. */
+  Optional<Registration> givingSpaceTo(LocalService service, Owner by) {
+    long present = length(services.values());
+    if (present < MAX_LENGTH / 2) {
+      return Optional.empty(); // Nearly always, and faster.
+    }
+    long added =
+        RegistrationFile.text(new Entry(service, by)).length() - length(replacedBy(service));
+    return isTooLong(present + added)
+        ? newestOfMost(by, Registrations::length, added)
+        : Optional.empty();
+  }
+
+  private static long length(Collection<Registration> all) {
+    return all.stream()
         .filter(one -> !one.service.configured())
         .mapToLong(one -> one.text().length())
         .sum();
@@ -443,14 +488,19 @@ final class Registrations {
    * fewer: nobody can take all places. The settings and who has the token come first.
    */
   Optional<Registration> newestOfMost(Owner by) {
+    return newestOfMost(by, List::size, 1);
+  }
+
+  private Optional<Registration> newestOfMost(
+      Owner by, ToLongFunction<List<Registration>> amount, long added) {
     Map<Owner, List<Registration>> shares =
         all().stream()
             .filter(Registration::isWithoutToken)
             .collect(Collectors.groupingBy(Registration::owner));
-    int own = by.isTrusted() ? 0 : shares.getOrDefault(by, List.of()).size() + 1;
+    long own = by.isTrusted() ? 0 : amount.applyAsLong(shares.getOrDefault(by, List.of())) + added;
     return shares.values().stream()
-        .max(Comparator.comparing(List::size))
-        .filter(most -> most.size() > own)
+        .max(Comparator.comparingLong(amount))
+        .filter(most -> amount.applyAsLong(most) > own)
         .map(most -> most.get(most.size() - 1));
   }
 

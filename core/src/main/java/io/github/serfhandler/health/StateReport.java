@@ -225,8 +225,12 @@ record StateReport(
     }
     Map<String, List<Registration>> registered =
         new LinkedHashMap<>(); // Several can be at a place.
+    Set<Registration> guests = registrations.guests();
     states.forEach(
         (service, state) -> {
+          if (guests.contains(service) && service.service.port() > 0) {
+            return;
+          }
           ServiceRegistration found = inTags.get(service.place());
           boolean hasProduct = !service.resolved().product().isEmpty();
           if (found != null || (hasProduct && state != TagPlan.State.PENDING)) {
@@ -257,12 +261,16 @@ record StateReport(
           boolean isDown = isPending ? found != null && found.down() : isDown(states, worst);
           InstanceMetadata metadata =
               all.stream()
+                  .filter(one -> !guests.contains(one) && registrations.mayDescribe(one))
                   .map(one -> one.metadata(exchange.address()))
                   .reduce(MetadataPublisher::both)
                   .orElse(InstanceMetadata.NONE);
           boolean hasNotWorked = found == null || found.starting();
           boolean isStarting = exchange.isStarting(place) && hasNotWorked;
-          services.put(place, recorded(state(worst), isDown, isStarting, found != null, metadata));
+          RecordedService service =
+              recorded(state(worst), isDown, isStarting, found != null, metadata);
+          services.put(
+              place, worst.isWithoutToken() ? service.of("user " + worst.owner().user()) : service);
         });
     return services;
   }

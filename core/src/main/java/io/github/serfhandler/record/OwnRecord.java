@@ -10,6 +10,7 @@ import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -110,7 +111,10 @@ final class OwnRecord {
     return Optional.of(last.record);
   }
 
-  /** Returns the services in JSON, without the longest tags and metadata if these are too long. */
+  /**
+   * Returns the services in JSON. If all are too long, some lose their tags and metadata: first
+   * those of the local user who has the most, the longest first.
+   */
   @GuardedBy("this")
   private SortedMap<String, String> texts(SortedMap<String, RecordedService> services) {
     SortedMap<String, String> texts = new TreeMap<>();
@@ -125,15 +129,35 @@ final class OwnRecord {
           "the services of this node have %d bytes with their tags and metadata, and other nodes take %d: they do not get the longest ones; use shorter ones"
               .formatted(size, NodeRecord.MAX_SIZE));
     }
-    List<Map.Entry<String, RecordedService>> longest = new ArrayList<>(services.entrySet());
-    longest.sort(Comparator.comparing(one -> -bytes(one.getValue().text())));
-    for (int i = 0; i < longest.size() && size > NodeRecord.MAX_SIZE; i++) {
-      RecordedService service = longest.get(i).getValue();
-      String text = service.with(InstanceMetadata.NONE).text();
-      size -= bytes(service.text()) - bytes(text);
-      texts.put(longest.get(i).getKey(), text);
+    if (isTooLong) {
+      shorten(services, texts, size - NodeRecord.MAX_SIZE);
     }
     return texts;
+  }
+
+  private static void shorten(
+      SortedMap<String, RecordedService> services, SortedMap<String, String> texts, int surplus) {
+    record Cut(String place, String share, String text, int bytes) {}
+    List<Cut> cuts = new ArrayList<>();
+    services.forEach(
+        (place, service) -> {
+          String text = service.with(InstanceMetadata.NONE).text();
+          int saved = bytes(texts.getOrDefault(place, "")) - bytes(text);
+          cuts.add(new Cut(place, service.share(), text, saved));
+        });
+    cuts.sort(Comparator.comparing(Cut::bytes));
+    Map<String, Integer> shares = new HashMap<>();
+    Map<String, Integer> withShorter = new HashMap<>(); // The bytes of its share up to a service.
+    cuts.forEach(
+        cut -> withShorter.put(cut.place, shares.merge(cut.share, cut.bytes, Integer::sum)));
+    cuts.sort(
+        Comparator.comparing((Cut cut) -> cut.share.isEmpty())
+            .thenComparing(cut -> -withShorter.getOrDefault(cut.place, 0)));
+    int left = surplus;
+    for (int i = 0; i < cuts.size() && left > 0; i++) {
+      texts.put(cuts.get(i).place, cuts.get(i).text);
+      left -= cuts.get(i).bytes;
+    }
   }
 
   private static int bytes(String text) {

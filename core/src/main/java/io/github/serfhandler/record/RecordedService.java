@@ -18,9 +18,16 @@ import java.util.Optional;
  * @param reason why it is in this state, in one line; empty if it works
  * @param since when the state began, in seconds since 1970; 0 if that is unknown
  * @param metadata what its application has registered
+ * @param share names the local user who has registered it without a token; empty for all others.
+ *     Other nodes do not get it
  */
 public record RecordedService(
-    State state, boolean isInTags, String reason, long since, InstanceMetadata metadata) {
+    State state,
+    boolean isInTags,
+    String reason,
+    long since,
+    InstanceMetadata metadata,
+    String share) {
   /** The longest reason, in characters. */
   public static final int MAX_REASON = 200;
 
@@ -61,9 +68,20 @@ public record RecordedService(
     }
   }
 
+  /** Creates one that belongs to no local user. */
+  public RecordedService(
+      State state, boolean isInTags, String reason, long since, InstanceMetadata metadata) {
+    this(state, isInTags, reason, since, metadata, "");
+  }
+
+  /** Returns the same in the share of a local user. */
+  public RecordedService of(String user) {
+    return new RecordedService(state, isInTags, reason, since, metadata, user);
+  }
+
   /** Returns the same with other metadata. */
   RecordedService with(InstanceMetadata other) {
-    return new RecordedService(state, isInTags, reason, since, other);
+    return new RecordedService(state, isInTags, reason, since, other, share);
   }
 
   /** Returns whether nobody has to know the difference to an earlier state: only words differ. */

@@ -11,24 +11,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.github.serfhandler.catalog.Catalog;
-import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.ServiceRegistration;
-import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.catalog.View;
-import io.github.serfhandler.client.Member;
-import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.record.NodeRecords;
-import io.github.serfhandler.record.RecordExchange;
 import io.github.serfhandler.testkit.ManualClock;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -36,7 +27,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -100,48 +90,14 @@ class LocalServicesTest {
   /** The thread that sets the tags may wait for Serf. */
   @Test
   void othersKnowOfAServiceBeforeItIsInTheTags(@TempDir Path folder) {
-    RecordExchange.Sender sender =
-        new RecordExchange.Sender() {
-          @Override
-          public void send(Collection<Member> members, byte[] message) {}
-
-          @Override
-          public int maxPacket() {
-            return 1_000;
-          }
-
-          @Override
-          public boolean works() {
-            return true;
-          }
-
-          @Override
-          public boolean hasFailed() {
-            return false;
-          }
-        };
-    Member self =
-        new Member("n1", InetAddress.getLoopbackAddress(), 7946, EMPTY.all(), MemberStatus.ALIVE);
-    Catalog catalog = Catalog.of(List.of(self));
-    NodeRecords records = new NodeRecords();
-    FileStore store = new FileStore(clock, notice -> {});
-    try (RecordExchange exchange = new RecordExchange(sender, records, store, folder)) {
-      services.tell(exchange);
-      exchange.read(
-          new Snapshot(
-              "n1",
-              catalog,
-              View.EMPTY,
-              Map.of(),
-              Map.of(),
-              ProductSubscription.of(List.of(), List.of())));
+    try (ToldServices told = new ToldServices(services, folder)) {
       services.register(web(80));
       assertThat(plan(EMPTY)).containsKey("record");
       services.register(web(81));
       await()
           .untilAsserted(
               () ->
-                  assertThat(records.apply(catalog).node("n1").orElseThrow().services())
+                  assertThat(told.all())
                       .extracting(ServiceRegistration::toString)
                       .containsExactly("shop/web:80", "shop/web:81"));
     }
@@ -209,6 +165,20 @@ class LocalServicesTest {
     services.register(web(1, long1));
     assertThat(services.deregister("web-1")).isTrue();
     services.register(web(2000, long1));
+
+    LocalServices shared = create();
+    assertThatThrownBy(
+            () ->
+                IntStream.range(1, 256)
+                    .forEach(port -> shared.register(web(port, long1), Owner.ANYBODY)))
+        .hasMessageContaining("would have more than 4194304 characters");
+    int size = shared.services().size();
+    shared.register(web(2000, long1), Owner.TRUSTED);
+    shared.register(web(2001, long1), new Owner(false, "alice"));
+    assertThat(shared.services())
+        .extracting(one -> one.service().port())
+        .contains(1, 2000, 2001)
+        .doesNotContain(size, size - 1);
   }
 
   /** As of an application that crashes and returns at another port each time. */
@@ -1339,6 +1309,51 @@ class LocalServicesTest {
         .doesNotContain(1999, 1998);
     assertThatThrownBy(() -> services.register(web(3), Owner.ANYBODY))
         .hasMessageContaining("1000 services");
+
+    assertThat(services.deregister("web-1")).isTrue();
+    services.drainEach(true, "", alice);
+    services.register(web(1), Owner.TRUSTED);
+    services.drain("shop/web:1");
+    assertThat(services.services()).hasSize(1000).allMatch(ServiceState::drained);
+    assertThat(services.deregister("web-1")).isTrue();
+    services.drainEach(false, "", alice);
+    assertThat(services.services()).noneMatch(ServiceState::drained);
+  }
+
+  @Test
+  void nobodyTakesTheSpaceOfOthersInTheRecord(@TempDir Path folder) {
+    try (ToldServices told = new ToldServices(services, folder)) {
+      services.register(tagged(1, 4_000), Owner.TRUSTED);
+      services.register(tagged(2, 4_000), new Owner(false, "alice"));
+      for (int port = 3; port < 300; port++) {
+        services.register(tagged(port, 3_900), Owner.ANYBODY);
+      }
+      assertThat(plan(EMPTY)).containsKey("record");
+      assertThat(told.all())
+          .hasSize(299)
+          .filteredOn(one -> one.metadata().isEmpty())
+          .isNotEmpty()
+          .allMatch(one -> one.port() > 2);
+    }
+  }
+
+  @Test
+  void aNodeThatSignsTellsNoTagsOfLocalUsers(@TempDir Path folder) {
+    try (ToldServices told = new ToldServices(services, folder)) {
+      services.signs(true);
+      services.register(tagged(1, 5), Owner.TRUSTED);
+      services.register(tagged(2, 5), Owner.ANYBODY);
+      assertThat(plan(EMPTY)).containsKey("record");
+      assertThat(told.all())
+          .extracting(one -> one.metadata().labels().tags())
+          .containsExactly(List.of("xxxxx"), List.of());
+    }
+  }
+
+  private static LocalService tagged(int port, int length) {
+    List<String> tags = List.of("x".repeat(length));
+    return new LocalService(
+        "web-" + port, "shop", "web", port, null, tags, Map.of(), List.of(), false);
   }
 
   /** What every local user can have registered must not take the services of others away. */

@@ -9,16 +9,15 @@ import io.github.serfhandler.api.RegistrationApi;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.http.HttpException;
 import io.github.serfhandler.http.HttpServer;
+import io.github.serfhandler.http.RequestHandler;
+import io.github.serfhandler.http.Sender;
+import io.github.serfhandler.http.ServerRequest;
+import io.github.serfhandler.http.WaitingRequests;
 import io.github.serfhandler.testing.RecordingLog;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -26,20 +25,33 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Each request that changes the services of a node, sent by a local user without a token, for the
- * services of each kind of owner. A new route has to be added here.
+ * Each request that changes the services of a node, from each kind of sender, for the services of
+ * each kind of owner: the table of {@code security.md}. A new route has to be added here.
  */
 class RightsTest {
   private static final Owner ALICE = new Owner(false, "alice");
   private static final Owner ROOT = new Owner(true, "root");
-  private static final List<String> OF_OTHERS = List.of("settings", "root", "alice");
+  private static final List<String> ALL = List.of("settings", "root", "alice", "anybody");
+
+  private static final Map<String, Sender> SENDERS =
+      Map.of(
+          "port", Sender.UNKNOWN,
+          "bob", new Sender(false, false, "bob"),
+          "alice", new Sender(false, false, "alice"),
+          "api.allow", new Sender(false, true, "deploy"),
+          "token", new Sender(true, true, ""),
+          "root", new Sender(true, true, "root"));
 
   private static final String SAME_PLACE =
       "{'ID': '$ID%s', 'Name': '$ID', 'Port': $PORT%s, 'Check': {'CheckID': 'mine', 'TTL': '1m', 'Status': 'critical'}}";
@@ -52,9 +64,11 @@ class RightsTest {
               List.of(
                   " " + SAME_PLACE.formatted("", ""),
                   " " + SAME_PLACE.formatted("2", ""),
-                  " " + SAME_PLACE.formatted("2", ", 'Tags': ['udp']"),
                   " " + SAME_PLACE.formatted("2", ", 'Address': '10.0.0.1'"),
                   " " + SAME_PLACE.formatted("2", ", 'Address': '127.0.0.1'"),
+                  " "
+                      + SAME_PLACE.formatted(
+                          "2", ", 'Tags': ['udp', 'x'], 'Weights': {'Passing': 9}"),
                   " {'ID': 'own', 'Name': '$ID'}")),
           Map.entry("PUT /v1/agent/service/deregister/", List.of("$ID")),
           Map.entry(
@@ -87,18 +101,14 @@ class RightsTest {
   private ServiceTags tags = new ServiceTags(Map.of("products", "shop"));
 
   @TempDir private Path folder;
-  private HttpServer server;
-  private RegistrationApi api;
+  private final RegistrationApi api = new RegistrationApi(services, () -> snapshot);
+  private final Map<String, RequestHandler> handlers = new TreeMap<>();
+  private ToldServices told;
 
   @BeforeEach
-  void start() throws IOException {
-    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    server =
-        new HttpServer(
-            new HttpServer.Options(anyPort, Optional.empty(), 9_999), new RecordingLog());
-    api = new RegistrationApi(services, () -> snapshot);
-    api.addTo(server.socket(folder.resolve("api.sock"), List.of()));
-    server.start();
+  void start() {
+    told = new ToldServices(services, folder);
+    api.addChangesTo((method, path, handler) -> handlers.put(method + " " + path, handler));
     services.adopt(tags);
     services.configure(List.of(service("settings", 1)));
     services.register(service("root", 2), ROOT);
@@ -114,7 +124,7 @@ class RightsTest {
   @AfterEach
   void stop() {
     api.close();
-    server.close();
+    told.close();
   }
 
   private static RegistrationBody body(String text) {
@@ -142,17 +152,23 @@ class RightsTest {
     }
   }
 
-  /** Returns all that matters to others: their services, with their states, and what nodes see. */
-  private Set<String> ofOthers() {
+  /** Returns all that matters of some services: their states, and what nodes see of them. */
+  private Set<String> of(List<String> ids) {
     Set<String> all =
         services.services().stream()
-            .filter(state -> OF_OTHERS.contains(state.service().id()))
+            .filter(state -> ids.contains(state.service().id()))
             .map(RightsTest::text)
             .collect(Collectors.toSet());
     tags = services.next(tags);
-    OF_OTHERS.stream()
-        .flatMap(id -> tags.services("shop/" + id + ":" + port(id)).stream())
-        .forEach(one -> all.add(one + (one.down() ? " is down" : " is in use")));
+    for (String id : ids) {
+      String place = "shop/" + id + ":" + port(id);
+      tags.services(place).forEach(one -> all.add(one + (one.down() ? " is down" : " is in use")));
+      told.all().stream()
+          .filter(one -> one.toString().equals(place))
+          .forEach(
+              one ->
+                  all.add("%s %s %s %s".formatted(one, one.down(), one.reason(), one.metadata())));
+    }
     return all;
   }
 
@@ -163,38 +179,61 @@ class RightsTest {
   }
 
   private static String port(String id) {
-    return String.valueOf(List.of("", "settings", "root", "alice", "anybody").indexOf(id));
+    return String.valueOf(ALL.indexOf(id) + 1);
   }
 
-  private int send(String route, String request, String id) throws Exception {
+  private int send(String sender, String route, String request, String id) {
     String[] parts = request.replace("$ID", id).split(" ", 2);
     String sent = parts.length == 1 ? "" : parts[1].replace('\'', '"').replace("$PORT", port(id));
-    URI uri =
-        URI.create(
-            "http://127.0.0.1:" + server.address().getPort() + route.split(" ", 2)[1] + parts[0]);
-    return HttpClient.newHttpClient()
-        .send(
-            HttpRequest.newBuilder(uri).PUT(BodyPublishers.ofString(sent)).build(),
-            BodyHandlers.ofString())
-        .statusCode();
+    String path = route.split(" ", 2)[1];
+    String[] target = parts[0].split("[?=]", -1);
+    try {
+      return handlers
+          .get(route)
+          .handle(
+              new ServerRequest(
+                  "PUT",
+                  path + target[0],
+                  target.length == 1 ? Map.of() : Map.of(target[1], List.of(target[2])),
+                  sent.getBytes(UTF_8),
+                  InetAddress.getLoopbackAddress(),
+                  SENDERS.get(sender),
+                  new WaitingRequests(1),
+                  header -> null))
+          .toCompletableFuture()
+          .join()
+          .status();
+    } catch (HttpException e) {
+      return e.status();
+    } catch (CompletionException e) {
+      return ((HttpException) e.getCause()).status();
+    }
   }
 
   @Test
   void coversAllRequestsThatChangeSomething() {
-    List<String> changes = new ArrayList<>(server.routes());
-    changes.removeIf(route -> route.startsWith("GET "));
-    assertThat(REQUESTS).containsOnlyKeys(changes);
+    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    try (HttpServer server =
+        new HttpServer(new HttpServer.Options(anyPort, Optional.empty(), 1), new RecordingLog())) {
+      api.addTo(server);
+      List<String> changes = new ArrayList<>(server.routes());
+      changes.removeIf(route -> route.startsWith("GET "));
+      assertThat(REQUESTS).containsOnlyKeys(changes);
+    }
   }
 
-  @Test
-  void aLocalUserHarmsNobodyElse() throws Exception {
-    Set<String> before = ofOthers();
-    assertThat(before).hasSize(6).noneMatch(text -> text.endsWith("is down"));
-    for (Map.Entry<String, List<String>> route : REQUESTS.entrySet()) {
+  @ParameterizedTest
+  @CsvSource({"port, settings root alice", "bob, settings root alice", "alice, settings root"})
+  void aLocalUserHarmsNobodyElse(String sender, String owners) {
+    List<String> others = List.of(owners.split(" ", -1));
+    Set<String> before = of(others);
+    assertThat(before).hasSize(3 * others.size()).noneMatch(text -> text.endsWith("is down"));
+    for (Map.Entry<String, List<String>> route :
+        new TreeMap<>(REQUESTS).descendingMap().entrySet()) {
       for (String request : route.getValue()) {
-        for (String id : OF_OTHERS) {
-          int status = send(route.getKey(), request, id);
-          assertThat(ofOthers())
+        for (String id : others) {
+          int status = send(sender, route.getKey(), request, id);
+          assertThat(of(others))
               .as("%s%s for %s: status %d", route.getKey(), request, id, status)
               .isEqualTo(before);
           if (!id.equals("settings")) { // What they have is changed there.
@@ -205,14 +244,30 @@ class RightsTest {
     }
   }
 
-  @Test
-  void aLocalUserChangesWhatIsHis() throws Exception {
-    assertThat(send("PUT /v1/agent/check/fail/", "check-$ID", "anybody")).isEqualTo(200);
-    assertThat(send("PUT /v1/agent/service/maintenance/", "$ID?enable=true", "anybody"))
-        .isEqualTo(200);
-    assertThat(send("PUT /v1/agent/service/maintenance/", "$ID?enable=false", "anybody"))
-        .isEqualTo(200);
-    assertThat(send("PUT /v1/agent/service/deregister/", "$ID", "anybody")).isEqualTo(200);
-    assertThat(services.service("anybody")).isEmpty();
+  @ParameterizedTest
+  @CsvSource({
+    "port, anybody",
+    "bob, anybody",
+    "alice, alice anybody",
+    "api.allow, settings root alice anybody",
+    "token, settings root alice anybody",
+    "root, settings root alice anybody"
+  })
+  void eachChangesWhatHeMay(String sender, String owners) {
+    for (String id : owners.split(" ", -1)) {
+      assertThat(send(sender, "PUT /v1/agent/check/fail/", "check-$ID", id)).as(id).isEqualTo(200);
+      assertThat(services.service(id).orElseThrow().status()).isEqualTo(HealthStatus.CRITICAL);
+      for (boolean isDrained : List.of(true, false)) {
+        assertThat(
+                send(sender, "PUT /v1/agent/service/maintenance/", "$ID?enable=" + isDrained, id))
+            .as(id)
+            .isEqualTo(200);
+        assertThat(services.service(id).orElseThrow().drained()).isEqualTo(isDrained);
+      }
+      boolean stays = id.equals("settings"); // It is removed there.
+      assertThat(send(sender, "PUT /v1/agent/service/deregister/", "$ID", id))
+          .isEqualTo(stays ? 400 : 200);
+      assertThat(services.service(id).isPresent()).isEqualTo(stays);
+    }
   }
 }
