@@ -153,7 +153,13 @@ public final class Catalog {
   private static Node read(Member member, Map<Map<String, String>, Node> known) {
     Node same = known.get(member.tags());
     if (same != null && Addresses.isUsable(member.addr())) {
-      return new Node(member, same.roles(), same.products(), same.services(), same.problems());
+      return new Node(
+          member,
+          same.roles(),
+          same.products(),
+          same.services(),
+          same.problems(),
+          /* isRecorded= */ false);
     }
     Node node = TagReader.read(member);
     // Problems have the name of the node, and entries of down can have its address.

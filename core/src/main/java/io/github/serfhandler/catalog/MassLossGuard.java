@@ -221,7 +221,7 @@ public final class MassLossGuard {
    * What a pass finds out about a service that has lost instances. Immutable.
    *
    * @param isNetwork those out of sight may work: this node, or the whole service, is cut off
-   * @param isRestart no instance is left, so that Serf may be restarting
+   * @param isRestart Serf shows no instance any more, so that it may be restarting
    * @param isReplaced there is a new instance
    */
   private record Evidence(boolean isNetwork, boolean isRestart, boolean isReplaced) {}
@@ -347,7 +347,7 @@ public final class MassLossGuard {
         Evidence evidence =
             new Evidence(
                 isCutOff || isAlone || (isEmpty && isMassLoss(found)),
-                isEmpty && !isOnce,
+                own.instances().containsAll(shown) && !isOnce,
                 one.joined().stream().anyMatch(shown::contains));
         found.replaceAll(loss -> retain(loss, evidence));
         found.removeIf(loss -> !now.isBefore(endOf(loss, evidence)));

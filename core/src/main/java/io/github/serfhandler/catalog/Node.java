@@ -20,13 +20,16 @@ import org.jspecify.annotations.Nullable;
  * @param products the legal names of its tag {@code products}, in the tag's order
  * @param services the services that it runs
  * @param problems the errors in its tags, at most {@value TagReader#MAX_PROBLEMS}
+ * @param isRecorded whether its services come from its record. The tag {@link #RECORD} does not say
+ *     so: the record may be on its way, or an older version runs there again
  */
 public record Node(
     Member member,
     List<String> roles,
     List<String> products,
     List<ServiceRegistration> services,
-    List<TagProblem> problems)
+    List<TagProblem> problems,
+    boolean isRecorded)
     implements Comparable<Node> {
   /** Maximum encoded size of all tags of a node in bytes (MetaMaxSize in memberlist's net.go). */
   public static final int MAX_TAG_BYTES = 512;
@@ -75,7 +78,12 @@ public record Node(
 
   /** Returns the same node with other services. */
   public Node with(List<ServiceRegistration> others) {
-    return new Node(member, roles, products, others, problems);
+    return new Node(member, roles, products, others, problems, isRecorded);
+  }
+
+  /** Returns the same node with the services of its record. */
+  public Node withRecorded(List<ServiceRegistration> all) {
+    return new Node(member, roles, products, all, problems, /* isRecorded= */ true);
   }
 
   /** Returns the node after a change of each service; this one if all stay the same object. */

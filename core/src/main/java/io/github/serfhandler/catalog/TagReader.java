@@ -120,7 +120,13 @@ final class TagReader {
       String text = member.addr() == null ? "" : Addresses.text(member.addr());
       report("addr", text, "no address that a client could connect to; its services are not shown");
     }
-    return new Node(member, NameRules.parts(list("role")), products, services, problems);
+    return new Node(
+        member,
+        NameRules.parts(list("role")),
+        products,
+        services,
+        problems,
+        /* isRecorded= */ false);
   }
 
   /** Returns these products and all others that have a tag {@code PRODUCT.service_type}. */

@@ -115,9 +115,7 @@ public final class PublishedMetadata {
    */
   Node addTo(Node node) {
     return node.with(
-        node.tags().containsKey(Node.RECORD)
-            ? this::addWritten
-            : service -> addTo(node.instance(service)).source());
+        node.isRecorded() ? this::addWritten : service -> addTo(node.instance(service)).source());
   }
 
   /** Returns a service with what people have written about all its instances. */

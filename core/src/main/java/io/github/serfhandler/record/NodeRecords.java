@@ -345,7 +345,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   @GuardedBy("this")
   private boolean counts(Copy copy, Node node, long now) {
     if (node.status() != MemberStatus.ALIVE && node.status() != MemberStatus.FAILED) {
-      return false;
+      return node.name().equals(own); // Its services go on while its Serf agent leaves.
     }
     boolean hasTag = node.name().equals(own) || node.tags().containsKey(Node.RECORD);
     copy.isConfirmed |= hasTag;
@@ -416,7 +416,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
       RecordedService service = text == null ? null : known.get(text);
       all.add(service == null ? one : one.with(service.metadata()).withReason(service.reason()));
     }
-    return node.with(all);
+    return node.withRecorded(all);
   }
 
   private static void put(

@@ -67,6 +67,19 @@ class MassLossGuardTest {
   }
 
   @Test
+  void holdsTheOthersWhenAllLeaveAndThisNodeKnowsThatItsOwnInstanceWorks() {
+    set(MemberStatus.ALIVE, "a", "b", "c");
+    Instance own = pass().instances("p", "web").get(0);
+    set(MemberStatus.LEFT, "a", "b", "c");
+    Catalog catalog = Catalog.of(List.copyOf(members.values()));
+    View shown =
+        guard.pass(catalog, P, new MassLossGuard.Own("a", List.of(own)), /* isOnce= */ false, now);
+    assertThat(shown.instances("p", "web"))
+        .extracting(Instance::node)
+        .containsExactly("a", "b", "c");
+  }
+
+  @Test
   void holdsFailedInstancesWhenMostFail() {
     set(MemberStatus.ALIVE, "a", "b", "c", "d");
     View before = pass();

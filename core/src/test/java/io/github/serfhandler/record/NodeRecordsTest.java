@@ -9,6 +9,10 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.config.CatalogMetadata;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PublishedMetadata;
+import io.github.serfhandler.config.SharedMetadata;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -29,6 +33,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -95,6 +100,49 @@ class NodeRecordsTest {
     assertThat(shown("svc", "shop/web:80", Node.RECORD, record.hash()))
         .containsExactlyInAnyOrder(
             "shop/web:80 [v1]", "shop/mail:25 [v1]", "shop/db:5432 down connection refused [v1]");
+  }
+
+  @Test
+  void theOwnServicesAreKnownWhileTheSerfAgentLeaves() {
+    records.putOwn(record);
+    Member self =
+        new Member("n1", InetAddress.getLoopbackAddress(), 7946, Map.of(), MemberStatus.LEAVING);
+    assertThat(records.apply(Catalog.of(List.of(self))).nodes().get(0).services()).hasSize(3);
+  }
+
+  /** While a node is updated, or after it has gone back to an older version. */
+  @Test
+  void whatANodeHasPublishedCountsUntilItsRecordIsThere() {
+    CatalogMetadata published =
+        new CatalogMetadata(
+            new PublishedMetadata(
+                Map.of(
+                    new Key("shop", SharedMetadata.KEY_PREFIX + "web"),
+                    new SharedMetadata(
+                        new InstanceMetadata(new ServiceMetadata(List.of("v0"), Map.of())), true)),
+                Map.of()));
+    NodeRecord bare = record("shop/web:80", service(State.WORKS, true).with(InstanceMetadata.NONE));
+    Map<String, String> tags = Map.of("svc", "shop/web:80", Node.RECORD, bare.hash());
+    Catalog catalog =
+        Catalog.of(
+            List.of(
+                new Member("n1", InetAddress.getLoopbackAddress(), 1, tags, MemberStatus.ALIVE)));
+    Supplier<List<String>> labels =
+        () ->
+            published
+                .apply(records.apply(catalog))
+                .nodes()
+                .get(0)
+                .services()
+                .get(0)
+                .metadata()
+                .labels()
+                .tags();
+    assertThat(labels.get()).containsExactly("v0");
+    records.put(bare);
+    assertThat(labels.get()).isEmpty();
+    records.remove("n1");
+    assertThat(labels.get()).containsExactly("v0");
   }
 
   /** An update of serf-handler on a node whose tags are full. */
