@@ -108,6 +108,11 @@ final class AnnouncedTags {
     return announced == null ? List.of() : announced;
   }
 
+  /** Returns the same with those that only the record has. */
+  List<ServiceRegistration> withUntagged() {
+    return known;
+  }
+
   /** Returns whether the tags have been read. */
   boolean isKnown() {
     return announced != null;

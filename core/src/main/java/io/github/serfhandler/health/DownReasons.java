@@ -43,11 +43,15 @@ public record DownReasons(Map<String, Map<String, String>> byNode) {
     byNode = Map.copyOf(byNode);
   }
 
-  /** Returns the reason of an instance; empty if its node gave none. */
+  /**
+   * Returns the reason of an instance: from the answer of its node, which only has those in the
+   * tags, or else from its record. Empty if its node gave none.
+   */
   public Optional<String> of(String product, String service, Instance instance) {
     Map<String, String> reasons = byNode.getOrDefault(instance.node(), Map.of());
     return Optional.ofNullable(
-        reasons.get(key(new ServiceRegistration(product, service, instance.port()))));
+            reasons.get(key(new ServiceRegistration(product, service, instance.port()))))
+        .or(() -> Optional.of(instance.source().reason()).filter(reason -> !reason.isEmpty()));
   }
 
   /** Returns whether an instance is out of service because somebody wants it, or returns soon. */

@@ -3,6 +3,7 @@ package io.github.serfhandler.health;
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import java.net.InetAddress;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,11 @@ final class Registration {
 
   private String place;
   private @Nullable String text;
+
+  /** The last result of {@link #metadata}, and its argument: each change needs all of a node. */
+  private @Nullable InstanceMetadata metadata;
+
+  private @Nullable InetAddress metadataAt;
 
   /** When the tags name a new service at the latest; null before that is planned. */
   @Nullable Long announcedFrom;
@@ -89,7 +95,13 @@ final class Registration {
    * @param node the address of this node; null while it is unknown
    */
   InstanceMetadata metadata(@Nullable InetAddress node) {
-    return (isWithoutToken() ? resolved.withOwnAddresses(node) : resolved).metadata();
+    InstanceMetadata known = metadata;
+    if (known == null || !Objects.equals(node, metadataAt)) {
+      known = (isWithoutToken() ? resolved.withOwnAddresses(node) : resolved).metadata();
+      metadata = known;
+      metadataAt = node;
+    }
+    return known;
   }
 
   Owner owner() {

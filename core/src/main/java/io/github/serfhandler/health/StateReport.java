@@ -7,6 +7,7 @@ import io.github.serfhandler.health.DrainedServices.Drain;
 import io.github.serfhandler.record.RecordExchange;
 import io.github.serfhandler.record.RecordedService;
 import io.github.serfhandler.record.RecordedService.State;
+import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -162,14 +163,14 @@ record StateReport(
   }
 
   /**
-   * Returns the reason of each service that the tags announce as down, and of some that they do not
-   * announce at all.
+   * Returns the reason of each service that the tags announce as down, and of some that other nodes
+   * do not know at all. The record has those of the rest.
    */
   Map<String, String> downReasons() {
     Map<String, String> reasons = new TreeMap<>();
     Set<String> known = new HashSet<>();
+    tags.withUntagged().forEach(service -> known.addAll(OwnTags.entries(service)));
     for (ServiceRegistration service : tags.services()) {
-      known.addAll(OwnTags.entries(service));
       if (service.down()) {
         reasons.put(DownReasons.key(service), downReason(service));
       }
@@ -179,7 +180,7 @@ record StateReport(
         .limit(MAX_UNANNOUNCED)
         .forEach(
             one -> {
-              String reason = state(one).reason();
+              String reason = CheckSecrets.withoutValues(state(one).reason());
               reasons.putIfAbsent(
                   DownReasons.key(one.inCatalog()),
                   reason.isEmpty() ? "not announced: its checks have no result yet" : reason);
@@ -226,6 +227,7 @@ record StateReport(
     Map<String, List<Registration>> registered =
         new LinkedHashMap<>(); // Several can be at a place.
     Set<Registration> guests = registrations.guests();
+    InetAddress address = exchange.address();
     states.forEach(
         (service, state) -> {
           if (guests.contains(service) && service.service.port() > 0) {
@@ -262,7 +264,7 @@ record StateReport(
           InstanceMetadata metadata =
               all.stream()
                   .filter(one -> !guests.contains(one) && registrations.mayDescribe(one))
-                  .map(one -> one.metadata(exchange.address()))
+                  .map(one -> one.metadata(address))
                   .reduce(MetadataPublisher::both)
                   .orElse(InstanceMetadata.NONE);
           boolean hasNotWorked = found == null || found.starting();
