@@ -74,6 +74,9 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
 
   private static final long PLAN_NANOS_PER_SERVICE = Duration.ofNanos(500_000).toNanos();
 
+  /** How long the tags leave the processor to a change that other nodes are told directly. */
+  private static final long TOLD_NANOS = Duration.ofMillis(25).toNanos();
+
   private static final long STATUS_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final LocalServices services;
@@ -109,6 +112,7 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
   private long nextTry;
   private long nextStatus;
   private long nextPlan;
+  private boolean hasYielded;
 
   /**
    * Creates a monitor that waits for the first snapshot.
@@ -192,15 +196,21 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
       return WorkerThread.NEVER;
     }
     boolean isTold = services.hasNews();
+    int size = services.size();
+    if (isTold && size < MANY) {
+      nextStatus = now; // Who sees the change finds its reason in the file.
+      long unused = writeStatus(now);
+    }
+    if (isTold && !hasYielded && nextPlan - now < TOLD_NANOS) {
+      hasYielded = true;
+      nextPlan = now + TOLD_NANOS;
+    }
     if (nextPlan - now > 0) {
       return nextPlan - now;
     }
+    hasYielded = false;
     ServiceTags planned = services.plan(tags).tags();
-    int size = services.size();
     nextPlan = size < MANY ? now : now + size * PLAN_NANOS_PER_SERVICE;
-    if (isTold && size < MANY) {
-      nextStatus = now; // Who sees the change finds its reason in the file.
-    }
     boolean isCurrent = planned.equals(tags);
     failure = isCurrent ? "" : failure;
     long pause =

@@ -86,6 +86,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /** How long the Lamport time of the agent is used. Members accept what is 512 steps behind. */
   private static final Duration TIME_AGE = Duration.ofSeconds(1);
 
+  /** Half of these steps: others may have seen queries that this agent has not. */
+  private static final int MAX_BEHIND = 256;
+
   /** For so long, the same payload is the same query, which agents drop if they have got it. */
   private static final Duration REPEAT_TIME = Duration.ofMillis(500);
 
@@ -250,6 +253,34 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     if (isTestDue) {
       testSoon();
     }
+  }
+
+  /**
+   * The same with the last Lamport time that is known, however old: to ask the agent first would
+   * take as long as the way to the members. If the time has moved on, the repetition is a new
+   * query.
+   */
+  @Override
+  public void sendFirst(Collection<Member> members, byte[] payload) {
+    long known;
+    synchronized (this) {
+      known = time;
+    }
+    if (works && !members.isEmpty() && known >= 0) {
+      byte[] query = SerfMessage.query(NAME, payload, known);
+      send(addresses(members), query);
+      long behind = lamportTime() - known;
+      synchronized (this) {
+        last =
+            behind == 0
+                ? new Sent(Payload.of(payload), Payload.of(query), System.nanoTime())
+                : null;
+      }
+      if (behind >= 0 && behind < MAX_BEHIND) {
+        return;
+      }
+    }
+    send(members, payload);
   }
 
   private static Optional<InetSocketAddress> address(Member member) {
@@ -512,13 +543,17 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /**
    * Returns where the own agent listens. Behind NAT, it announces an address that only others can
-   * reach; then that is where its RPC is.
+   * reach; then it has a socket at this port, or at all addresses, as that of its RPC.
    */
   private InetSocketAddress onThisMachine(InetSocketAddress announced) {
     try {
       if (announced.getAddress().isLoopbackAddress()
           || NetworkInterface.getByInetAddress(announced.getAddress()) != null) {
         return announced;
+      }
+      Optional<InetAddress> bound = MemberPorts.boundAt(announced.getPort());
+      if (bound.isPresent()) {
+        return new InetSocketAddress(bound.get(), announced.getPort());
       }
     } catch (IOException e) {
       log.log(Level.DEBUG, "cannot read the addresses of this machine: " + e.getMessage());

@@ -7,12 +7,22 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +65,24 @@ final class MemberPorts implements AutoCloseable {
     Thread thread = new Thread(task, "direct-messages-tcp");
     thread.setDaemon(true);
     return thread;
+  }
+
+  /** Returns the address of this machine's UDP socket at a port; empty if it has all, or none. */
+  static Optional<InetAddress> boundAt(int port) throws IOException {
+    Pattern local = Pattern.compile(" *[0-9]+: ([0-9A-F]{8}|[0-9A-F]{32}):%04X ".formatted(port));
+    for (Path table : List.of(Path.of("/proc/net/udp"), Path.of("/proc/net/udp6"))) {
+      for (String line : Files.exists(table) ? Files.readAllLines(table) : List.<String>of()) {
+        Matcher found = local.matcher(line);
+        if (found.lookingAt()) {
+          ByteBuffer words = ByteBuffer.wrap(HexFormat.of().parseHex(found.group(1)));
+          ByteBuffer bytes = ByteBuffer.allocate(words.capacity()).order(ByteOrder.nativeOrder());
+          bytes.asIntBuffer().put(words.asIntBuffer());
+          return Optional.of(InetAddress.getByAddress(bytes.array()))
+              .filter(address -> !address.isAnyLocalAddress());
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   /** Sends a packet. */

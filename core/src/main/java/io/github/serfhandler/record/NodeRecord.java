@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 
 /**
@@ -110,6 +111,17 @@ final class NodeRecord {
         .put("next", next)
         .put("services", objects(services))
         .build();
+  }
+
+  /** Returns the text of {@link #json}, in a fraction of its time. */
+  String jsonText() {
+    StringJoiner all = new StringJoiner(",");
+    services.forEach((place, service) -> all.add(quoted(place) + ":" + service));
+    return "{\"next\":%s,\"node\":%s,\"services\":{%s}}".formatted(quoted(next), quoted(node), all);
+  }
+
+  private static String quoted(String text) {
+    return JsonValue.of(text).compact();
   }
 
   private static JsonObject objects(Map<String, String> services) {

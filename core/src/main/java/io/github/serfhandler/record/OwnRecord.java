@@ -6,6 +6,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -118,9 +119,19 @@ final class OwnRecord {
   @GuardedBy("this")
   private SortedMap<String, String> texts(SortedMap<String, RecordedService> services) {
     SortedMap<String, String> texts = new TreeMap<>();
-    services.forEach((place, service) -> texts.put(place, service.text()));
+    State last = isTooLong ? null : present; // Its texts are whole.
+    services.forEach(
+        (place, service) -> {
+          String known =
+              last != null && service.equals(last.services.get(place))
+                  ? last.record.services().get(place)
+                  : null;
+          texts.put(place, known == null ? service.text() : known);
+        });
     int size =
-        texts.entrySet().stream().mapToInt(one -> bytes(one.getKey() + one.getValue())).sum();
+        texts.entrySet().stream()
+            .mapToInt(one -> bytes(one.getKey()) + bytes(one.getValue()))
+            .sum();
     boolean wasTooLong = isTooLong;
     isTooLong = size > NodeRecord.MAX_SIZE;
     if (isTooLong && !wasTooLong) {
@@ -221,11 +232,10 @@ final class OwnRecord {
 
   /** Returns what the next process continues with. */
   synchronized String text() {
-    JsonObject.Builder json =
-        JsonObject.builder().put("readers", JsonArray.ofTexts(List.copyOf(readers)));
-    if (present != null) {
-      json.put("secret", present.secret).put("record", present.record.json());
-    }
-    return json.build().compact() + "\n";
+    String names = JsonArray.ofTexts(List.copyOf(readers)).compact();
+    return present == null
+        ? "{\"readers\":%s}\n".formatted(names)
+        : "{\"readers\":%s,\"secret\":%s,\"record\":%s}\n"
+            .formatted(names, JsonValue.of(present.secret).compact(), present.record.jsonText());
   }
 }

@@ -105,6 +105,11 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     /** Sends a message to members; does not wait, and does not tell whether it arrives. */
     void send(Collection<Member> members, byte[] message);
 
+    /** The same for a message that cannot wait, and that {@link #send} repeats soon. */
+    default void sendFirst(Collection<Member> members, byte[] message) {
+      send(members, message);
+    }
+
     /** Returns the longest message that needs no connection. */
     int maxPacket();
 
@@ -482,6 +487,10 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
   private void send(Collection<String> to, byte[] message, long now) {
     List<Member> members = members(to);
     sender.send(members, message);
+    count(members, message, now);
+  }
+
+  private void count(List<Member> members, byte[] message, long now) {
     sending.add((long) members.size() * (message.length + MESSAGE), now);
   }
 
@@ -500,7 +509,9 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
 
   /** Sends a message to all who want to know of the own record, and again soon. */
   private void tell(byte[] message, long now) {
-    send(own.readers(), message, now);
+    List<Member> readers = members(own.readers());
+    sender.sendFirst(readers, message);
+    count(readers, message, now);
     repeated = message;
     repeatAt = now + REPEAT_NANOS;
   }

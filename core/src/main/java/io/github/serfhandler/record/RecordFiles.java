@@ -114,7 +114,8 @@ class RecordFiles {
         String node = record.node();
         if (!record.hash().equals(written.get(node))) {
           WriteResult unused =
-              store.writeUnsynced(file(node), record.json().canonical(), FileAccess.AS_IT_IS);
+              store.writeUnsynced(
+                  file(node), record.jsonText().getBytes(UTF_8), FileAccess.AS_IT_IS);
           written.put(node, record.hash());
         }
         if (present.contains(node) || !isOld(file(node))) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.files.FileStore;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -74,6 +76,35 @@ class DirectMessagesTest {
     assertThat(messages.works()).isTrue();
     messages.send(client.members(), new byte[] {2});
     assertThat(next()).containsExactly(2);
+  }
+
+  /** Members ignore what is far behind their clocks. */
+  @Test
+  void sendAChangeAgainIfItsTimeWasTooOld() throws Exception {
+    messages.connected();
+    messages.received(next());
+    await().until(messages::works);
+    List<Member> members = client.members();
+    agent.serfStat("query_time", "1000");
+    AtomicInteger number = new AtomicInteger();
+    await("a message twice")
+        .until(
+            () -> {
+              byte sent = (byte) number.incrementAndGet();
+              messages.sendFirst(members, new byte[] {sent});
+              return next()[0] == (byte) (sent - 1);
+            });
+  }
+
+  /** As in a cloud, where Serf listens at the private address and announces the public one. */
+  @Test
+  void areTestedBehindNatWhereTheAgentListens() throws Exception {
+    port.close();
+    port = new DatagramSocket(0, InetAddress.getByName("127.0.0.2"));
+    agent.members(FakeMember.named("fake").withAddr("192.0.2.1").withPort(port.getLocalPort()));
+    messages.connected();
+    messages.received(next());
+    await().until(messages::works);
   }
 
   @Test
