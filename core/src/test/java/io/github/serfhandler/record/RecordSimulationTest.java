@@ -26,7 +26,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>For more nodes, here with three seeds of half a minute each: {@code _JAVA_OPTIONS=-Xmx4g mvn
  * -q -pl core -am test -Dtest=RecordSimulationTest -Dsurefire.failIfNoSpecifiedTests=false
- * -Dnodes=100 -Dseeds=3}. The time grows with the square of the nodes.
+ * -Dnodes=100 -Dseeds=3}. The time grows with the square of the nodes; {@code -Dsteps=20} shortens
+ * it.
  */
 class RecordSimulationTest {
   private static final int NODES = Integer.getInteger("nodes", 6);
@@ -57,8 +58,8 @@ class RecordSimulationTest {
         peer.join();
       }
     }
-    for (int i = 0; i < 300; i++) {
-      change();
+    for (int i = 0; i < Integer.getInteger("steps", 300); i++) {
+      change(i);
       fleet.pass(Duration.ofMillis(random.nextInt(i % 10 == 0 ? 60_000 : 600)));
     }
     fleet.divide(false);
@@ -73,12 +74,14 @@ class RecordSimulationTest {
     check();
   }
 
-  private void change() {
+  /** The first steps have each kind of change once. */
+  private void change(int step) {
     Peer peer = fleet.peers.get(random.nextInt(NODES));
-    int what = random.nextInt(60);
+    int what = step <= 10 ? 10 - step : random.nextInt(60);
     if (peer.status != MemberStatus.ALIVE) {
       peer.join();
-    } else if (what == 0) {
+    }
+    if (what == 0) {
       peer.leave();
     } else if (what == 1) {
       fleet.divide(!fleet.isDivided);
