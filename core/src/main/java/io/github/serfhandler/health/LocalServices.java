@@ -58,6 +58,12 @@ public final class LocalServices {
   /** For so long, the thread that sets the tags uses the record of the one that sends it. */
   private static final long RECORD_NANOS = Duration.ofMillis(5).toNanos();
 
+  /**
+   * What services leave free in the tags while all nodes read the record: for the tag of the peer
+   * port, and those that people set.
+   */
+  private static final int SPARE_TAG_BYTES = 56;
+
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
   private final LongSupplier nanoTime;
@@ -819,7 +825,8 @@ public final class LocalServices {
               services,
               out,
               /* hasRecord= */ true,
-              hasNewSettings);
+              hasNewSettings,
+              exchange.olderNodesIn() == 0 ? 0 : SPARE_TAG_BYTES);
       String hash =
           Node.encodedSize(planned.tags().all()) > Node.MAX_TAG_BYTES
               ? exchange.end()
@@ -828,7 +835,15 @@ public final class LocalServices {
     }
     if (next == null) {
       ServiceTags found = exchange == null ? present : present.with(Node.RECORD, "");
-      next = TagPlan.of(found, tags.own(), services, out, /* hasRecord= */ false, hasNewSettings);
+      next =
+          TagPlan.of(
+              found,
+              tags.own(),
+              services,
+              out,
+              /* hasRecord= */ false,
+              hasNewSettings,
+              /* spare= */ 0);
     }
     if (!next.problem().isEmpty() && !next.problem().equals(plan.problem())) {
       LOG.log(Level.WARNING, next.problem());

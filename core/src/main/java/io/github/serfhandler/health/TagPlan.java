@@ -79,6 +79,7 @@ record TagPlan(ServiceTags tags, OwnTags own, Set<String> missing, String proble
    *     space in the tags
    * @param isNewList whether a product that only a removed service had may leave the tags. It stays
    *     otherwise, unless space is needed: an application that restarts finds its configuration
+   * @param spare the bytes that new services leave to other tags
    */
   static TagPlan of(
       ServiceTags found,
@@ -86,7 +87,9 @@ record TagPlan(ServiceTags tags, OwnTags own, Set<String> missing, String proble
       List<Candidate> services,
       Set<String> drained,
       boolean hasRecord,
-      boolean isNewList) {
+      boolean isNewList,
+      int spare) {
+    int limit = Node.MAX_TAG_BYTES - spare;
     ServiceTags present = found.with(ServiceTags.STARTING, "");
     Map<String, Boolean> wanted = new LinkedHashMap<>();
     Set<String> used = new HashSet<>();
@@ -107,7 +110,7 @@ record TagPlan(ServiceTags tags, OwnTags own, Set<String> missing, String proble
       }
     }
     Set<String> starting = starting(present, own, wanted);
-    TagPlan plan = fit(present, own, wanted, drained);
+    TagPlan plan = fit(present, own, wanted, drained, limit);
     List<String> left = new ArrayList<>();
     List<Candidate> leaving = new ArrayList<>(); // What leaves only if that makes a place.
     for (Candidate one : plan.inOrderOfLeaving(services)) {
@@ -115,7 +118,7 @@ record TagPlan(ServiceTags tags, OwnTags own, Set<String> missing, String proble
         leaving.add(one);
         Map<String, Boolean> others = new LinkedHashMap<>(wanted);
         leaving.forEach(each -> others.remove(each.service().toString()));
-        TagPlan next = fit(present, own, others, drained);
+        TagPlan next = fit(present, own, others, drained, limit);
         if (next.missingWorking(services) < plan.missingWorking(services)) {
           plan = next;
           wanted = others;
@@ -130,7 +133,7 @@ record TagPlan(ServiceTags tags, OwnTags own, Set<String> missing, String proble
       plan.tags.node().services().forEach(service -> used.add(service.product()));
       ServiceTags smaller = plan.own.withoutUnusedProducts(plan.tags, used);
       if (!smaller.equals(plan.tags)) {
-        plan = fit(smaller, plan.own, wanted, drained);
+        plan = fit(smaller, plan.own, wanted, drained, limit);
       }
     }
     starting.retainAll(plan.own.services());
@@ -141,7 +144,7 @@ record TagPlan(ServiceTags tags, OwnTags own, Set<String> missing, String proble
       problem = problem(left, plan.tags.add(left.get(0)));
     }
     return new TagPlan(
-        Node.encodedSize(marked.all()) <= Node.MAX_TAG_BYTES ? marked : plan.tags,
+        Node.encodedSize(marked.all()) <= limit ? marked : plan.tags,
         plan.own.withStarting(starting),
         hasRecord ? Set.of() : left.isEmpty() ? plan.missing : new LinkedHashSet<>(left),
         problem);
@@ -207,9 +210,10 @@ record TagPlan(ServiceTags tags, OwnTags own, Set<String> missing, String proble
    * Returns the tags for services that are all announced if there is space.
    *
    * @param wanted whether each service is down, by its entry in the tag {@code svc}
+   * @param limit the size up to which new ones are added
    */
   private static TagPlan fit(
-      ServiceTags found, OwnTags own, Map<String, Boolean> wanted, Set<String> drained) {
+      ServiceTags found, OwnTags own, Map<String, Boolean> wanted, Set<String> drained, int limit) {
     ServiceTags present = own.restoreProducts(found);
     ServiceTags tags =
         present.removeIf(
@@ -230,7 +234,7 @@ record TagPlan(ServiceTags tags, OwnTags own, Set<String> missing, String proble
       // Reading the tags for each of many services that have no space would take long.
       if (!missing.isEmpty()
           && !known.contains(entry)
-          && Node.encodedSize(tags.all()) + entry.length() >= Node.MAX_TAG_BYTES) {
+          && Node.encodedSize(tags.all()) + entry.length() >= limit) {
         missing.add(entry);
         continue;
       }
@@ -242,7 +246,7 @@ record TagPlan(ServiceTags tags, OwnTags own, Set<String> missing, String proble
           next = next.append(ServiceTags.DOWN, ",", service.toString());
         }
       }
-      if (Node.encodedSize(next.all()) <= Node.MAX_TAG_BYTES) {
+      if (Node.encodedSize(next.all()) <= (known.contains(entry) ? Node.MAX_TAG_BYTES : limit)) {
         tags = next;
       } else {
         // If there is no space to say that it is down, nobody may see it either.

@@ -216,7 +216,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         : List.of(
             Problem.warning(
                     Kind.AGENT, "changes of services take longer: direct messages do not work")
-                .because(reason)
+                .because(
+                    reason + "; only what has space in the tags is known here, and of this node")
                 .fix("let this machine reach its own Serf port by UDP, and see: serf keys -list"));
   }
 

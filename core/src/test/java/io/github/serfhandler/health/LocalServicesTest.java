@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
@@ -1328,7 +1329,7 @@ class LocalServicesTest {
       for (int port = 3; port < 300; port++) {
         services.register(tagged(port, 3_900), Owner.ANYBODY);
       }
-      assertThat(plan(EMPTY)).containsKey("record");
+      assertThat(Node.encodedSize(plan(EMPTY))).as("with space for other tags").isBetween(400, 460);
       assertThat(told.all())
           .hasSize(299)
           .filteredOn(one -> one.metadata().isEmpty())

@@ -39,7 +39,14 @@ class TagPlanTest {
       List<TagPlan.Candidate> services = new ArrayList<>();
       wanted.forEach((entry, state) -> services.add(candidate(entry, state)));
       TagPlan plan =
-          TagPlan.of(tags, own, services, drained, /* hasRecord= */ false, /* isNewList= */ false);
+          TagPlan.of(
+              tags,
+              own,
+              services,
+              drained,
+              /* hasRecord= */ false,
+              /* isNewList= */ false,
+              /* spare= */ 0);
       tags = plan.tags();
       own = plan.own();
       problem = plan.problem();

@@ -116,7 +116,7 @@ class DirectMessagesTest {
         .extracting(Problem::toString)
         .containsExactly(
             ("changes of services take longer: direct messages do not work: UDP port %d of 127.0.0.1"
-                    + " does not take them; let this machine reach its own Serf port by UDP, and see:"
+                    + " does not take them; only what has space in the tags is known here, and of this node; let this machine reach its own Serf port by UDP, and see:"
                     + " serf keys -list")
                 .formatted(port.getLocalPort()));
   }
