@@ -126,6 +126,10 @@ public final class Dashboard implements AutoCloseable {
         askingOthers(request -> Details.response(others.key(snapshot(), Details.key(request)))));
     server.route(
         "GET",
+        "/ui/data/turns",
+        askingOthers(request -> Details.response(others.turns(snapshot(), Details.key(request)))));
+    server.route(
+        "GET",
         "/ui/data/map",
         askingOthers(request -> Details.response(others.coordinates(snapshot()))));
   }
@@ -181,6 +185,7 @@ public final class Dashboard implements AutoCloseable {
   @Override
   public void close() {
     queries.shutdownNow();
+    others.disconnect();
     state.close();
   }
 }

@@ -161,6 +161,11 @@ final class LocalSections {
     return JsonObject.builder()
         .put("about", rollout.key().toString())
         .put("text", rollout.toString())
+        .put("version", rollout.version())
+        .put("having", rollout.having())
+        .put("nodes", rollout.nodes())
+        .put("from", rollout.from())
+        .put("isReturn", rollout.isReturn())
         .build();
   }
 

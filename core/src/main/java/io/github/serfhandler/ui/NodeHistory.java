@@ -47,6 +47,7 @@ final class NodeHistory {
       return JsonObject.builder()
           .put("key", node.name())
           .put("address", node.addr() == null ? "" : Addresses.text(node.addr()))
+          .put("port", node.member().port())
           .put("since", since)
           .put("state", isMissing && !hasFailed() ? "missing" : node.status().word())
           .put("invalid", !node.problems().isEmpty())

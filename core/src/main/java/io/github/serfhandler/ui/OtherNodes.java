@@ -7,24 +7,33 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.config.ConfigEvent;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.FirstStatusFormat;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.config.RolloutProgress.Place;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.fleet.FleetQuery;
+import io.github.serfhandler.fleet.NodeStatus;
 import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,10 +48,14 @@ final class OtherNodes {
   private final Supplier<SerfClient> agent;
   private final System.Logger log;
   private final LongSupplier nanoTime;
+
+  /** For {@link #turns}: Serf logs errors if a connection ends before the time of its query. */
+  private final AtomicReference<@Nullable SerfClient> lasting = new AtomicReference<>();
+
   private @Nullable JsonValue coordinates;
   private long coordinatesAt;
 
-  /** Creates it with a function that returns a new connection, which is closed after use. */
+  /** Creates it with a function that returns a new connection. */
   OtherNodes(Supplier<SerfClient> agent, LongSupplier nanoTime, System.Logger log) {
     this.agent = agent;
     this.log = log;
@@ -57,13 +70,8 @@ final class OtherNodes {
    *     clock; {@code silent}: the names of the others
    */
   JsonValue key(Snapshot snapshot, Key key) {
-    TreeSet<String> silent = new TreeSet<>();
+    Set<String> silent = ofProduct(snapshot, key.product());
     List<String> all = alive(snapshot);
-    for (String name : all) {
-      if (snapshot.node(name).map(Node::products).orElse(List.of()).contains(key.product())) {
-        silent.add(name);
-      }
-    }
     Map<String, ConfigStatus> answers = new TreeMap<>();
     List<String> first = new ArrayList<>(); // They know only the first format.
     try (SerfClient client = agent.get()) {
@@ -100,6 +108,72 @@ final class OtherNodes {
         .put("nodes", JsonArray.of(rows))
         .put("silent", JsonArray.ofTexts(List.copyOf(silent)))
         .build();
+  }
+
+  /**
+   * Asks all nodes of a product for their part in its rollout. It has one at a time, which may be
+   * about several keys.
+   *
+   * @return {@code [NAME, TURN]} of each that tells it, in the order of their turns; see {@link
+   *     Place#turn}
+   */
+  JsonValue turns(Snapshot snapshot, Key key) {
+    Map<String, Place> places = new TreeMap<>();
+    SerfClient client = lasting.get();
+    if (client == null) {
+      client = agent.get();
+      lasting.set(client);
+    }
+    try {
+      new FleetQuery(client, alive(snapshot))
+          .only(QueryRequest.builder(NodeStatus.QUERY), ofProduct(snapshot, key.product()))
+          .answers()
+          .forEach(
+              (name, answer) -> place(name, answer, key).ifPresent(at -> places.put(name, at)));
+    } catch (SerfException e) {
+      disconnect(); // The page asks again.
+      throw e;
+    }
+    return JsonArray.of(
+        places.entrySet().stream()
+            .sorted(Map.Entry.comparingByValue(Comparator.comparing(Place::position)))
+            .map(
+                one ->
+                    JsonArray.of(JsonValue.of(one.getKey()), JsonValue.of(one.getValue().turn())))
+            .toList());
+  }
+
+  /** Closes the connection that stays open between calls. Any thread may call this. */
+  void disconnect() {
+    SerfClient client = lasting.getAndSet(null);
+    if (client != null) {
+      client.close();
+    }
+  }
+
+  private Optional<Place> place(String node, Payload answer, Key key) {
+    try {
+      return NodeStatus.parse(answer.bytes()).rollouts().stream()
+          .filter(rollout -> rollout.key().product().equals(key.product()))
+          // An answer may have no room for all keys; one that was taken back is there for a moment.
+          .min(Comparator.comparing(rollout -> !rollout.key().equals(key)))
+          .map(RolloutProgress::place)
+          .filter(place -> !place.equals(Place.UNKNOWN));
+    } catch (JsonException | RejectedException e) {
+      log.log(Level.DEBUG, "ignoring the answer of " + node + ": " + e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  /** Returns the alive nodes of a product. */
+  private static Set<String> ofProduct(Snapshot snapshot, String product) {
+    Set<String> names = new TreeSet<>();
+    for (Node node : snapshot.catalog().nodes()) {
+      if (node.status() == MemberStatus.ALIVE && node.products().contains(product)) {
+        names.add(node.name());
+      }
+    }
+    return names;
   }
 
   private static QueryRequest.Builder question(String subject) {

@@ -154,6 +154,7 @@ final class PageState implements AutoCloseable {
     shown = snapshot;
     Map<String, Row> rows = history.update(snapshot.catalog(), mayHaveForgotten, clock.millis());
     sections.put("nodes", Section.of(List.copyOf(rows.values()), Row::json));
+    sections.put("kept", ServiceSections.kept(snapshot));
     update();
   }
 
@@ -194,6 +195,7 @@ final class PageState implements AutoCloseable {
     timeline.follow(problems.lastOwn(), now);
     sections.put("agentLost", Section.of(JsonValue.of(agentLost)));
     sections.put("problems", Section.of(found, Problem::json));
+    sections.put("uses", ServiceSections.uses(fleet.uses()));
     sections.putAll(local.look(timeline, now));
     if (snapshot != null) {
       DownReasons why = fleet.reasons().reasons(snapshot.catalog());

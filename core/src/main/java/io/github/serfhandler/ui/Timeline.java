@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * since 1970.
  *
  * <p>Equal changes are one entry if less than 10 seconds are between them, and less than 10 minutes
- * if they have the same subject. So a node that fails again and again does not hide the others.
+ * if they have the same subject. So a node that fails again and again does not hide the others: its
+ * entry says how often.
  */
 final class Timeline {
   static final int MAX_ENTRIES = 150;
@@ -56,6 +57,9 @@ final class Timeline {
     final long first;
     long last;
     int others;
+
+    /** How often it has happened; 0 if an earlier version has not counted that. */
+    long times;
 
     /** The others, as long as they have to be told apart. */
     @Nullable HashSetOfInts counted;
@@ -102,7 +106,7 @@ final class Timeline {
               .put("first", first)
               .put("last", last);
       if (others == 0 && names.size() == 1) {
-        json.put("about", names.get(0));
+        json.put("about", names.get(0)).put("times", times);
       }
       return json.build();
     }
@@ -114,6 +118,7 @@ final class Timeline {
           .put("what", what)
           .put("subjects", JsonArray.ofTexts(names))
           .put("others", others)
+          .put("times", times)
           .put("first", first)
           .put("last", last)
           .build();
@@ -127,6 +132,7 @@ final class Timeline {
               saved.required("first").asLong());
       entry.last = saved.required("last").asLong();
       entry.others = saved.member("others").map(JsonValue::asLong).orElse(0L).intValue();
+      entry.times = saved.member("times").map(JsonValue::asLong).orElse(0L);
       for (JsonValue subject : saved.required("subjects").asArray()) {
         if (subject instanceof JsonText name) {
           entry.add(name.asText());
@@ -192,6 +198,7 @@ final class Timeline {
       if (entry.kind == kind && entry.what.equals(what) && now - entry.last < join) {
         entry.add(subject);
         entry.last = now;
+        entry.times += entry.times > 0 ? 1 : 0;
         entries.add(entries.remove(i));
         return;
       }
@@ -203,6 +210,7 @@ final class Timeline {
     }
     TimelineEntry entry = new TimelineEntry(kind, what, now);
     entry.add(subject);
+    entry.times = 1;
     entries.add(entry);
     removeOldest();
   }

@@ -1,21 +1,24 @@
 // The configuration: its keys, and the versions of one of them.
 
 import { html } from './html.js'
+import { grouped, isOfService, levelOf, safe, worstFirst } from './model.js'
 import { ProblemsOf } from './problems.js'
-import { safe, state, useData } from './state.js'
-import { clock, Command, First, link, list, plural } from './text.js'
+import { state, useData } from './state.js'
+import { clock, Command, First, link, list, Mark, plural } from './text.js'
 
 const { useState } = preactHooks
 
-const MAX_ROWS = 50
+const MAX_ROWS = 12
+
+const isOfKey = problem => !isOfService(problem)
 
 /** The keys, first those with a problem. */
 export function Configuration({ shown }) {
-  const names = new Set(state.problems.map(({ about }) => about))
-  const sorted = [...shown.filter(({ name }) => names.has(name)), ...shown.filter(({ name }) => !names.has(name))]
+  const problems = grouped(state.problems.filter(isOfKey), ({ about }) => about)
+  const sorted = shown.map(key => ({ ...key, level: levelOf(problems.get(key.name) ?? []) })).sort(worstFirst)
   return html`<section class="config"><h2>Configuration <span class="count">${plural(shown.length, 'key')}</span></h2>
-    <ul class="rows"><${First} of=${sorted} count=${MAX_ROWS} as=${({ name, product, key, version, time }) => html`<li><a href=${link('config', name)}>
-      <span class="name">${product}/<b>${key}</b>${names.has(name) && html` <span class="warn">× has a problem</span>`}</span>
+    <ul class="rows card"><${First} of=${sorted} count=${MAX_ROWS} as=${({ name, product, key, version, time, level }) => html`<li><a href=${link('config', name)}>
+      <span class="name">${product}/<b>${key}</b>${level && html` <span class=${'state ' + level}><${Mark} of=${level}/>has a problem</span>`}</span>
       <span>version ${version}</span>
       <time title=${time}>${clock(time)}</time></a></li>`}/></ul>
   </section>`
@@ -76,13 +79,13 @@ function Comparison({ query, current }) {
   const groups = new Map()
   const add = (what, name) => groups.set(what, [...(groups.get(what) ?? []), name])
   for (const [name, version, drift] of nodes) {
-    if (version !== current || drift) add(`× ${version < 0 ? 'no version' : `version ${version}`}${drift && `, ${drift}`}`, name)
+    if (version !== current || drift) add(`${version < 0 ? 'no version' : `version ${version}`}${drift && `, ${drift}`}`, name)
   }
-  silent.forEach(name => add('○ no answer', name))
+  silent.forEach(name => add('no answer', name))
   const times = nodes.filter(([, version, , time]) => version === current && time).map(row => row[3]).sort((a, b) => a - b)
   const same = nodes.filter(([, version, drift]) => version === current && !drift).length
-  return html`<p>● ${same} of ${plural(nodes.length + silent.length, 'node')} have version ${current}.</p>
-    <ul>${[...groups].map(([what, names]) => html`<li><span class="warn">${what}</span>: ${safe(list(names))}</li>`)}</ul>
+  return html`<p>${same} of ${plural(nodes.length + silent.length, 'node')} have version ${current}.</p>
+    <ul>${[...groups].map(([what, names]) => html`<li><${Mark} of=${what === 'no answer' ? 'out' : 'warning'}/> ${what}: ${safe(list(names))}</li>`)}</ul>
     ${times[1] - times[0] < 60000 && html`<${Spread} times=${times}/>`}`
 }
 
@@ -100,10 +103,10 @@ export function ConfigDetails({ name }) {
   const { content, version, deleted } = versions[selected] ?? {}
   const before = versions[selected + 1]?.content
   return html`<h2>${safe(name)}</h2>
-    <${ProblemsOf} name=${name}/>
+    <${ProblemsOf} name=${name} where=${isOfKey}/>
     ${data.error && html`<p class="bad">${safe(data.error)}</p>`}
     <ol class="versions">${versions.map((one, i) => html`<li><button aria-pressed=${i === selected} onClick=${() => select(i)}>
-      ${one.version === undefined ? `file on ${safe(state.process.self)}` : `${one.deleted ? '× deleted, ' : ''}version ${one.version}`}</button>
+      ${one.version === undefined ? `file on ${safe(state.process.self)}` : `${one.deleted ? 'deleted, ' : ''}version ${one.version}`}</button>
       ${one.version !== undefined && html` <span>${clock(one.time)}, ${safe(one.origin)}</span>`}</li>`)}</ol>
     ${compares ? html`<${Comparison} key=${newest} query=${query} current=${newest}/>` : html`<button onClick=${() => compare(true)}>Compare all nodes</button>`}
     ${version < newest && !deleted && html`<p class="remedy">Go back to version ${version}: <${Command} text=${`serf-handler config rollback ${product} ${key} --to=${version}`}/></p>`}

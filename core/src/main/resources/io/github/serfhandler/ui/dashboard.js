@@ -3,11 +3,14 @@
 import { ConfigDetails, Configuration } from './config.js'
 import { html } from './html.js'
 import { ThisNode } from './local.js'
+import { isProblem, safe } from './model.js'
 import { MapSection } from './network.js'
-import { NodeDetails, Nodes, ServiceDetails, Services } from './nodes.js'
-import { Changes, oldSince, Problems, Summary } from './problems.js'
-import { follow, safe, setToken, state } from './state.js'
-import { link, plural } from './text.js'
+import { NodeDetails, Nodes } from './nodes.js'
+import { Changes, oldSince, Problems, Summary, verdict } from './problems.js'
+import { Rollouts } from './rollouts.js'
+import { ServiceDetails, Services } from './services.js'
+import { follow, setToken, state } from './state.js'
+import { link } from './text.js'
 
 const { useEffect, useLayoutEffect, useMemo, useRef, useState } = preactHooks
 
@@ -65,7 +68,7 @@ function search(words) {
   const broken = new Set(state.problems.map(({ about }) => about))
   return {
     nodes: [...state.nodes.values()].filter(node => matches(node.text)),
-    services: state.services.filter(({ name, down }) => matches(`${name} ${down ? 'down failed' : ''}`.toLowerCase())),
+    services: state.services.filter(({ name, level }) => matches(`${name} ${level} ${isProblem(level) ? 'down failed problem' : ''}`.toLowerCase())),
     config: state.keys.filter(({ name }) => matches(`${name} ${broken.has(name) ? 'problem' : ''}`.toLowerCase())),
     ...Object.fromEntries(['problems', 'changes', 'files', 'checks', 'stores'].map(section =>
       [section, state[section].filter(one => matches(Object.values(one).join(' ').toLowerCase()))])),
@@ -90,9 +93,8 @@ function Page({ place }) {
   const found = useMemo(() => search(words), [words, state.revision])
   const cluster = safe(state.process.fleet) || 'Serf cluster'
   useEffect(() => {
-    const count = state.problems.length
-    const title = state.lost ? '× No answer' : count ? `× ${plural(count, 'problem')}` : '● All is well'
-    document.title = `${title} – ${cluster}`
+    const [mark, words] = verdict()
+    document.title = `${{ critical: '×', warning: '▲', well: '●' }[mark]} ${words} – ${cluster}`
   })
   const input = useRef()
   useEffect(() => {
@@ -109,20 +111,20 @@ function Page({ place }) {
     return () => removeEventListener('keydown', keys)
   }, [])
   return html`<header><span class="title">${cluster}</span>
-      <input ref=${input} type="search" placeholder="Search nodes, services, addresses, keys  /" aria-label="Search"
+      <input ref=${input} type="search" placeholder="Search nodes, services, keys  /" aria-label="Search"
         value=${filter} onInput=${event => setFilter(event.target.value)}
         onKeyDown=${event => event.key === 'Enter' && openResult(found, filter)}/></header>
     <main class=${oldSince() ? 'old' : ''}>
-      <div class="top"><${Summary}/></div>
-      <div class="side"><${Changes} shown=${found.changes}/><${ThisNode} found=${found}/></div>
+      <div class="top"><${Summary}/><${Rollouts}/></div>
       <div>${Object.values(found).every(results => !results.length) && html`<p class="quiet">Nothing matches “${filter}”.</p>`}
         ${filter && found.problems.length > 0 && html`<${Problems} shown=${found.problems}/>`}
-        ${found.nodes.length > 0 && html`<${Nodes} nodes=${found.nodes} words=${words}/>`}
         ${found.services.length > 0 && html`<${Services} shown=${found.services}/>`}
+        ${found.nodes.length > 0 && html`<${Nodes} nodes=${found.nodes} words=${words}/>`}
         ${found.config.length > 0 && html`<${Configuration} shown=${found.config}/>`}
         ${!filter && html`<${MapSection}/>`}
         ${!state.process.fleet && html`<p class="quiet">This cluster has no name yet. Give it one with <code>config.fleet</code>,
           the same on all nodes; then publish each value once more.</p>`}</div>
+      <div class="side"><${Changes} shown=${found.changes}/><${ThisNode} found=${found}/></div>
     </main>
     <${Details} place=${place}/>`
 }

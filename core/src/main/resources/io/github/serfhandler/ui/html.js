@@ -2,6 +2,7 @@
 //
 // Markup comes only from the template itself; values become types, attributes or children, never markup. As in JSX,
 // blanks beside a line end do not count. Attributes are name, name=word, name="text", name=${value} and ...${object}.
+// </> closes a component.
 
 const VALUE = '\0' // Marks the place of a value.
 const PART = /<(\/?)([^\s/>]*)((?:"[^"]*"|[^">])*?)(\/?)>|[^<\0]+|\0/g

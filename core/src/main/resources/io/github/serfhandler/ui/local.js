@@ -1,9 +1,10 @@
 // What only this node knows: its files, its checks and the stores that it follows.
 
 import { html } from './html.js'
+import { safe } from './model.js'
 import { AsOf } from './problems.js'
-import { safe, state } from './state.js'
-import { clock, explanation, First, plural } from './text.js'
+import { state } from './state.js'
+import { clock, explanation, First, Mark, plural } from './text.js'
 
 const FEW = 8
 
@@ -13,19 +14,30 @@ function shortName(path) {
   return state.files.filter(file => file.path.endsWith('/' + name)).length > 1 ? path : name
 }
 
+const State = ({ of: [mark, word] }) => html`<span class=${'state ' + mark}><${Mark} of=${mark}/>${word}</span> `
+
+/** The marks are those of the problems that these states cause. */
 const FILE_STATES = {
-  current: '● current', waiting: '○ waiting', rejected: '× rejected', failed: '× failed', reloading: '○ reload pending', unread: '× reload fails',
+  current: ['fine', 'current'],
+  reloading: ['out', 'reload pending'],
+  waiting: ['warning', 'waiting'],
+  rejected: ['critical', 'rejected'],
+  failed: ['critical', 'failed'],
+  unread: ['critical', 'reload fails'],
 }
 
 /** A file, and why it is not current. If a program said more than that, the whole text opens with a click. */
-const File = ({ path, state, reason, output }) => html`<li><i class=${state}>${FILE_STATES[state]}</i>
+const File = ({ path, state, reason, output }) => html`<li><${State} of=${FILE_STATES[state]}/>
   <span title=${safe(path)}>${safe(shortName(path))}</span>
   ${reason && html`<p>${explanation(reason)}</p>`}
   ${output !== reason && html`<details><summary>Whole output</summary><p>${safe(output)}</p></details>`}</li>`
 
-const CHECK_STATES = { passing: '● passing', warning: '× warning', pending: '○ no result yet', critical: '× failing' }
+const CHECK_STATES = { passing: ['fine', 'passing'], warning: ['warning', 'warning'], pending: ['out', 'no result yet'] }
 
-const Check = ({ check, status, output, since }) => html`<i class=${status}>${CHECK_STATES[status]}</i>
+/** A check that fails is as bad as the loss of its instance. */
+const failing = service => [state.nodes.get(state.process.self)?.instances.find(({ text }) => text === service)?.level || 'out', 'failing']
+
+const Check = ({ service, check, status, output, since }) => html`<${State} of=${CHECK_STATES[status] ?? failing(service)}/>
   ${safe(check)}<p title=${`${status} since ${clock(since)}`}>${explanation(output)}</p>`
 
 /** The checks of a service with their last answers. Only this node's own are known. */
@@ -34,7 +46,7 @@ export const Checks = ({ node, service }) =>
     .map(one => html`<li><${Check} ...${one}/></li>`)}</ul>`
 
 const Store = ({ name, fails, keys, lastSuccess, commit }) => html`<li>
-  <i class=${fails ? 'failed' : 'current'}>${fails ? '× cannot be read' : '● followed'}</i>
+  <${State} of=${fails ? ['critical', 'cannot be read'] : ['fine', 'followed']}/>
   ${safe(name)}<p>${plural(keys, 'key')}, ${commit && `${safe(commit)}, `}${lastSuccess ? `last read ${clock(lastSuccess)}` : 'never read'}</p></li>`
 
 const RANKS = ['critical', 'warning', 'pending', 'passing']

@@ -1,8 +1,9 @@
 // A map of the nodes by their round-trip times.
 
 import { html } from './html.js'
+import { safe } from './model.js'
 import { MAX_TILES } from './nodes.js'
-import { safe, state, useData } from './state.js'
+import { state, useData } from './state.js'
 
 const { useMemo, useState } = preactHooks
 
@@ -48,7 +49,7 @@ function NetworkMap() {
   const [center, setCenter] = useState(state.process.self)
   const [at, setAt] = useState('')
   const axes = useMemo(() => (rows.length > 1 ? directions(rows) : []), [rows])
-  if (rows.error) return html`<p class="warn">${safe(rows.error)}</p>`
+  if (rows.error) return html`<p class="bad">${safe(rows.error)}</p>`
   if (!rows.length) return html`<p class="quiet">${Array.isArray(rows) ? 'Serf has no coordinates of the nodes.' : 'Reading the coordinates…'}</p>`
   const middle = rows.find(([name]) => name === center) ?? rows[0]
   const distances = rows.filter(row => row !== middle).map(row => [row, roundTrip(middle, row)]).sort((a, b) => a[1] - b[1])
@@ -70,7 +71,7 @@ function NetworkMap() {
       ${distances.map(one => {
         const [x, y] = place(one)
         const node = state.nodes.get(one[0][0])
-        return html`<g class=${node?.look} transform="translate(${x} ${y})" onClick=${() => setCenter(one[0][0])}
+        return html`<g class=${node?.level} transform="translate(${x} ${y})" onClick=${() => setCenter(one[0][0])}
           tabindex=${rows.length <= 40 ? 0 : -1} onFocus=${() => setAt(label(one))}
           onKeyDown=${event => event.key === 'Enter' && setCenter(one[0][0])} onMouseOver=${() => setAt(label(one))}><circle r=${rows.length > MAX_TILES ? 2.5 : 4.5}/>
           ${rows.length <= 40 && html`<text y="-7">${safe(one[0][0])}</text>`}</g>`
@@ -79,7 +80,7 @@ function NetworkMap() {
 
 export function MapSection() {
   const [open, setOpen] = useState(false)
-  return html`<section><h2>Network</h2>
+  return html`<section class="network"><h2>Network</h2>
     ${open ? html`<${NetworkMap}/>` : html`<button onClick=${() => setOpen(true)}>Show the round-trip times</button>`}</section>`
 }
 

@@ -1,32 +1,31 @@
 // The state of the cluster in the browser. Follows the API with requests that wait for changes.
 
+import { derive } from './model.js'
+
 const WAIT_SECONDS = 7
 const TIMEOUT_SECONDS = 10 // So soon the page knows that its state is old.
 const MAX_TIMEOUT_SECONDS = 60 // The first state of a large cluster takes longer.
-const UNSAFE = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu
 
 export const state = {
   ready: false,
   revision: 0, // Changes with everything from the server.
   nodes: new Map(), // by name, in natural order
-  services: [], // { name, product, service, count, down }
+  services: [], // { name, product, service, instances, users, inUse, level }
+  uses: [], // What nodes see of services: { node, program, service, instances, reached, unreached }
+  kept: [], // Instances that are in use although they are out of service or gone: [node, service]
   problems: [],
   changes: [],
   keys: [], // of the configuration: { name, product, key, version, time }
   files: [],
   checks: [], // Those of this node.
   stores: [], // Followed by this node.
-  rollouts: [], // Versions that go from node to node: { about, text }
+  rollouts: [], // Versions that go from node to node: { about, version, having, nodes, from, isReturn }
   reasons: {}, // Why services are down, by the name of the node.
   agentLost: 0, // Since when the local Serf agent does not answer.
   process: {},
   lost: null, // { since, reason } while serf-handler does not answer
   needsToken: '', // 'missing' or 'wrong' if the API needs one
 }
-
-/** Shows characters that are invisible or change the order of others as escapes, as the log does. */
-export const safe = text =>
-  text.replace(UNSAFE, c => '\\u{' + c.codePointAt(0).toString(16) + '}')
 
 // Not stored, or a program that takes the port while serf-handler restarts could read it from its own page.
 let token = sessionStorage.getItem('token') ?? '' // From before loadAgain().
@@ -135,58 +134,11 @@ function update({ index, nodes, ...sections }) {
   if (sections.keys) sections.keys = [...keySections.values()].flat().sort((a, b) => (a.name < b.name ? -1 : 1))
   Object.assign(state, sections)
   rows = nodes ?? rows
-  if (nodes || sections.problems || sections.reasons) {
-    const troubled = new Set(state.problems.flatMap(problem => problem.nodes))
-    state.nodes = new Map(rows.map(row => [row.key, node(row, troubled.has(row.key))]))
-    state.services = services(state.nodes.values())
-  }
+  if (nodes || sections.problems || sections.reasons || sections.kept || sections.uses) Object.assign(state, derive(rows, state))
   state.ready ||= Boolean(state.process.self)
   const isChanged = Boolean(nodes) || Object.keys(sections).length > 0
   if (isChanged) state.revision++
   return isChanged
-}
-
-/** The own address of an instance, as in shop/db:10.0.0.3:5432 or shop/db:[::1]:5432. */
-export const OWN_ADDRESS = /:(\[.+\]|\d+\.[\d.]+)/
-
-/** Why a service is down on an alive node; empty if that is not known. The names of the reasons have no address. */
-export const reason = (node, text) => state.reasons[node]?.[text.replace(OWN_ADDRESS, '')] ?? ''
-
-/** How the reasons of services begin that somebody took out of use, or that return by themselves. */
-const PLANNED = /^(drained|set by hand|returns after|works again)/
-
-function node(row, isTroubled) {
-  const name = safe(row.key)
-  const isAway = ['failed', 'missing'].includes(row.state)
-  const planned = row.down.filter(text => PLANNED.test(reason(row.key, text)))
-  const isPartlyDown = row.state === 'alive' && row.down.length > planned.length
-  const hasProblem = isTroubled && !isAway && !isPartlyDown && !row.invalid
-  const words = [name, row.address, row.state, ...row.products, ...row.services, ...row.tags]
-  if (isPartlyDown || isAway) words.push('down')
-  if (row.invalid) words.push('invalid tags')
-  if (isTroubled) words.push('problem')
-  if (planned.length) words.push('drained')
-  const look = isAway ? 'failed' : isPartlyDown || row.invalid || hasProblem ? 'down' : row.state
-  return { ...row, name, text: words.join(' ').toLowerCase(), look, isPartlyDown, hasProblem, planned }
-}
-
-/** Returns the services of alive and failed nodes by name. */
-function services(nodes) {
-  const found = new Map()
-  for (const node of nodes) {
-    if (node.state === 'left' || node.state === 'leaving') continue
-    for (const text of node.services) {
-      const [name] = text.split(':', 1)
-      const [product, service] = name.split('/')
-      if (!found.has(name)) found.set(name, { name, product, service, count: 0, down: 0, planned: 0 })
-      const one = found.get(name)
-      const isPlanned = node.state === 'alive' && node.planned.includes(text)
-      one.count++
-      one.planned += isPlanned
-      one.down += !isPlanned && (node.state !== 'alive' || node.down.includes(text))
-    }
-  }
-  return [...found.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
 /** Loads data for the details, again when `version` changes. */

@@ -1,15 +1,15 @@
 // How the page writes times, names and what programs print, and small elements that all sections use.
 
 import { html } from './html.js'
-import { safe, state } from './state.js'
+import { safe } from './model.js'
+import { state } from './state.js'
 
 const { useState } = preactHooks
 
-export const SHAPES = { alive: '●', failed: '×', missing: '×', left: '○', leaving: '○', none: '?' }
-
-export const plural = (count, word) => `${count.toLocaleString('en')} ${word}${count === 1 ? '' : 's'}`
+export const number = count => count.toLocaleString('en')
+export const plural = (count, word) => `${number(count)} ${word}${count === 1 ? '' : 's'}`
 export const list = names => (names.length > 4 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', '))
-export const link = (kind, name) => `#${kind}/${encodeURIComponent(name)}`
+export const link = (kind, name) => `#${kind}/${encodeURIComponent(name.replace(/\p{Cs}/gu, '?'))}` // It throws at half a character.
 
 // ---- Times
 
@@ -40,13 +40,37 @@ export const explanation = text =>
 
 /** When something began; without a time that was before serf-handler started. */
 export function Since({ time }) {
-  const at = new Date(time || state.process.started)
+  const known = time && new Date(time).getTime() // Another node can send one that is out of range.
+  const at = new Date(known || state.process.started)
   const age = Date.now() - at
   return html`<span class="since" title=${at.toISOString()}>
-    ${time ? 'since' : 'since before'} ${clock(at)}${age >= 60000 && ` (${duration(age)})`}</span>`
+    ${known ? 'since' : 'since before'} ${clock(at)}${age >= 60000 && ` (${duration(age)})`}</span>`
 }
 
 // ---- Elements
+
+const circle = radius => `M8 ${8 - radius}a${radius} ${radius} 0 1 0 0 ${2 * radius}a${radius} ${radius} 0 1 0 0-${2 * radius}z`
+
+/** Each meaning has its own shape, for those who do not see the colour: [its name, its outline in a square of 16]. */
+const MARKS = {
+  critical: ['critical', 'M5 1h6l4 4v6l-4 4H5l-4-4V5zM5.7 4.5 4.5 5.7 6.8 8l-2.3 2.3 1.2 1.2L8 9.2l2.3 2.3 1.2-1.2L9.2 8l2.3-2.3-1.2-1.2L8 6.8z'],
+  warning: ['warning', 'M7.3 1h1.4l7 12.3-.7 1.2H1l-.7-1.2zM7.2 5.4V10h1.6V5.4zM7.2 11.2v1.6h1.6v-1.6z'],
+  note: ['note', `${circle(7)}${circle(5.7)}M7.3 7.1v4.4h1.4V7.1zM7.3 4.5V6h1.4V4.5z`],
+  well: ['', `${circle(7)}M4.3 8.3 7 11l4.8-4.8-1.1-1.1L7 8.8 5.4 7.2z`],
+  fine: ['works', circle(4)],
+  out: ['', circle(4.5) + circle(3.2)],
+  done: ['', 'M2.5 8.5 6.4 12.4 13.7 5.1 12.4 3.8 6.4 9.8 3.8 7.2z'],
+  tried: ['', `${circle(6)}M8 3.4a4.6 4.6 0 0 1 0 9.2z`],
+}
+
+/** The sign of a level, or of a state that is no problem. Those without a name stand beside words that say the same. */
+export function Mark({ of: kind }) {
+  const [name, outline] = MARKS[kind]
+  return html`<svg class=${'mark ' + kind} viewBox="0 0 16 16" ...${name ? { role: 'img', 'aria-label': name } : { 'aria-hidden': true }}>
+    <path d=${outline}/></svg>`
+}
+
+export const NodeLink = ({ name, mark }) => html`<a class=${'chip ' + mark} href=${link('node', name)}><${Mark} of=${mark}/>${safe(name)}</a>`
 
 /** A command to copy: one click selects it. */
 export const Command = ({ text }) => html`<code class="command">${safe(text)}</code>`
@@ -66,5 +90,5 @@ export function First({ of: items, count, as: element }) {
   const shown = items.length <= limit + 2 ? items.length : limit // No button for the last two.
   return html`${items.slice(0, shown).map(element)}
     ${items.length > shown && html`<li class="more"><button onClick=${() => setLimit(limit * 4)}>
-      Show ${items.length > limit * 4 + 2 ? `more of ${items.length.toLocaleString('en')}` : `all ${items.length}`}</button></li>`}`
+      Show ${items.length > limit * 4 + 2 ? `more of ${number(items.length)}` : `all ${items.length}`}</button></li>`}`
 }

@@ -20,6 +20,7 @@ import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.config.RolloutProgress.Place;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
@@ -202,9 +203,12 @@ class DashboardTest {
         "/ui/config.js",
         "/ui/html.js",
         "/ui/local.js",
+        "/ui/model.js",
         "/ui/network.js",
         "/ui/nodes.js",
         "/ui/problems.js",
+        "/ui/rollouts.js",
+        "/ui/services.js",
         "/ui/state.js",
         "/ui/text.js",
         "/ui/preact/preact.umd.js",
@@ -505,6 +509,44 @@ class DashboardTest {
     JsonValue unused = first();
     assertThat(json("/ui/data/config/nodes?product=shop&name=limits").compact())
         .isEqualTo("{\"nodes\":[[\"a\",3,\"\",17],[\"b\",-1,\"\",0]],\"silent\":[\"c\"]}");
+  }
+
+  @Test
+  void showsWhoseTurnItIs() throws Exception {
+    String status = "{\"version\":\"1\",\"problems\":[],\"keys\":{},\"rollouts\":[%s]}";
+    RolloutProgress db = new RolloutProgress(new Key("shop", "db"), 13, 1, 4, "a", false);
+    RolloutProgress other = new RolloutProgress(new Key("mail", "db"), 2, 1, 1, "a", false);
+    answerQueries(
+        "node_status",
+        Map.of(
+            "a",
+                status.formatted(
+                    other.at(new Place("0A", 7)).json().compact()
+                        + ","
+                        + db.at(new Place("1A", Place.WAITS)).json().compact()),
+            "b", status.formatted(db.at(new Place("0Z", 1)).json().compact()),
+            "c", status.formatted("[\"shop/db\",13,1,4,\"a\",false]"), // An older version.
+            "d", "not JSON"));
+    show(
+        member("a", ALIVE, WEB),
+        member("b", ALIVE, WEB),
+        member("c", ALIVE, WEB),
+        member("d", ALIVE, WEB));
+    JsonValue unused = first();
+    assertThat(json("/ui/data/turns?product=shop&name=db").compact())
+        .isEqualTo("[[\"b\",1],[\"a\",0]]");
+  }
+
+  @Test
+  void tellsWhichInstancesStayInUseThoughTheyAreOutOfService() throws Exception {
+    String[] down = {"svc=shop/web:80,shop/api:1", "down=shop/web,shop/api"};
+    show(
+        member("a", ALIVE, "svc=shop/api:1"),
+        member("b", ALIVE, down),
+        member("c", ALIVE, down),
+        member("d", FAILED, down));
+    assertThat(first().required("kept").compact())
+        .isEqualTo("[[\"b\",\"shop/web:80\"],[\"c\",\"shop/web:80\"]]");
   }
 
   @Test

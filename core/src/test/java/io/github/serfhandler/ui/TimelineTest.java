@@ -40,6 +40,9 @@ class TimelineTest {
       timeline.add(kind, "test7", i % 2 == 0 ? "failed" : "came back", i * MINUTE);
     }
     assertThat(texts()).containsExactly("test7 came back", "test7 failed", "db1 joined");
+    assertThat(timeline.json().elements())
+        .map(entry -> entry.required("times").asLong())
+        .containsExactly(7L, 7L, 1L);
 
     timeline.add(Kind.FAILED, "test7", "failed", 40 * MINUTE);
     assertThat(texts()).startsWith("test7 failed", "test7 came back", "test7 failed");
@@ -89,5 +92,6 @@ class TimelineTest {
     assertThat(next.json()).isEqualTo(timeline.json());
     next.add(Kind.JOINED, "db1", "joined", MINUTE);
     assertThat(next.json().elements()).hasSize(2);
+    assertThat(next.json().elements().get(0).required("times").asLong()).isEqualTo(2);
   }
 }

@@ -7,18 +7,24 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.FreePort;
-import io.github.serfhandler.testkit.MsgpackValues;
 import io.github.serfhandler.testkit.Records;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -41,9 +47,12 @@ class DashboardIT {
   @RegisterExtension final Programs agents = new Programs();
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
 
+  private static final String SHOW_NETWORK = "document.querySelector('.network button').click()";
+
   private static Browser browser;
 
   private final int port = FreePort.find();
+  private final List<CannedDashboard> canned = new ArrayList<>();
 
   @BeforeAll
   static void start() {
@@ -59,6 +68,7 @@ class DashboardIT {
   @AfterEach
   void leavePage() {
     browser.open("about:blank");
+    canned.forEach(CannedDashboard::close);
     assertThat(browser.log()).noneMatch(line -> line.contains("Error"));
   }
 
@@ -93,20 +103,26 @@ class DashboardIT {
   }
 
   @Test
-  void showsEachNodeAndFollowsItsChanges() {
+  void showsEachNodeAndFollowsItsChanges() throws IOException {
     List<SerfNode> nodes = serf.startJoined(List.of(node("web1"), node("web2"), node("web3")));
-    open(nodes.get(0).rpcAddr(), "--config-fleet=shop-eu");
+    open(nodes.get(0).rpcAddr(), "--config-fleet=shop-eu", "--uses=shop/cache");
     browser.awaitText("shop-eu All is well", "web1", "web2", "web3", "web:8080", "3 nodes");
     assertThat(browser.eval("location.pathname")).isEqualTo("/ui/");
 
-    nodes.get(1).setTag("svc", "shop/web:8080,shop/cache:6379");
-    browser.awaitText("cache:6379", "web2 added shop/cache:6379");
+    try (ServerSocket cache = new ServerSocket(0, 50, InetAddress.getByName(nodes.get(1).host()))) {
+      String service = "shop/cache:" + cache.getLocalPort();
+      nodes.get(1).setTag("svc", "shop/web:8080," + service);
+      browser.awaitText(
+          "web1 reaches 1 of 1 shop/cache 1 of 1 in use web2", "web2 added " + service);
+      nodes.get(1).setTag("svc", "shop/web:8080");
+      browser.awaitText("web2 removed " + service);
+    }
 
     nodes.get(2).kill();
-    browser.awaitText("web3: node failed", "× failed", "web3 failed");
+    browser.awaitText("web3: node failed", "2 of 3 in use", "web3 failed");
     Waiting.until(
         "the title",
-        () -> assertThat(browser.eval("document.title")).isEqualTo("× 1 problem – shop-eu"));
+        () -> assertThat(browser.eval("document.title")).isEqualTo("▲ 1 problem – shop-eu"));
     browser.eval("document.querySelector('.summary a').click()");
     browser.awaitText("Address " + nodes.get(2).host());
 
@@ -122,18 +138,19 @@ class DashboardIT {
             List.of(
                 node("web1"), node("web2"), SerfOptions.named("db1").withTag("svc", "shop/db:1")));
     open(nodes.get(0).rpcAddr());
-    browser.awaitText("All is well", "shop/db 1 up");
+    browser.awaitText("All is well", "shop/db 1 of 1 in use");
     nodes.get(2).kill();
     browser.awaitText("db1: no instance of shop/db is in service", "db1 failed");
     nodes.get(0).kill();
-    browser.awaitText("the Serf agent does not answer", "Nodes, as of", "× no answer");
+    browser.awaitText("the Serf agent does not answer", "Nodes, as of", "web1 no answer");
     // Otherwise web2 could inform the restarted agent at once.
     nodes.get(1).pause();
     nodes.get(0).restart();
-    browser.awaitText("web2 × missing");
+    browser.awaitText("web2 missing");
     nodes.get(1).resume();
     nodes.get(0).join(nodes.get(1));
-    browser.awaitText("web2 came back", "db1 failed", "1 of 1 down", "2 up");
+    browser.awaitText(
+        "web2 came back", "db1 failed", "shop/db 0 of 1 in use", "shop/web 2 of 2 in use");
   }
 
   @Test
@@ -149,7 +166,7 @@ class DashboardIT {
             """
                 .formatted(seen));
     open(node.rpcAddr(), "--config=" + settings, "--api-kv=on");
-    browser.awaitText("All is well", "● current web.json");
+    browser.awaitText("All is well", "current web.json");
     PackagedProgram unused =
         agents.start(
             "config",
@@ -160,7 +177,10 @@ class DashboardIT {
             "--rolling",
             "--soak=1s",
             "--rpc-addr=" + node.rpcAddr());
-    browser.awaitText("All is well shop/zone version 1 is on its way: 1 of 1 nodes, from web1");
+    browser.awaitText(
+        "All is well",
+        "shop/zone version 1 is on its way 1 of 1 node, from web1",
+        "Being tried 1 web1");
     Files.createFile(seen);
     browser.awaitText("shop/zone was added");
     for (String content : List.of("{\"rate\": 5}", "{\"rate\": 7}")) {
@@ -233,11 +253,11 @@ class DashboardIT {
     config("delete", "shop", "limits", rpcAddr);
     browser.awaitText("shop/limits was deleted");
     browser.eval("document.querySelector('.changes a').click()");
-    browser.awaitText("× deleted, version 1");
+    browser.awaitText("deleted, version 1");
     browser.eval(compare);
     browser.awaitText("2 of 3 nodes have version 1");
 
-    browser.eval("[...document.querySelectorAll('main button')].at(-1).click()");
+    browser.eval(SHOW_NETWORK);
     browser.awaitText("Round-trip times from web1: nearest web");
     nodes.get(2).kill();
     browser.awaitText("web3: node failed", "serf force-leave web3");
@@ -256,29 +276,188 @@ class DashboardIT {
     assertThat(config.status()).as(config.toString()).isZero();
   }
 
+  /**
+   * Returns the state of a load balancer and three web servers, where all is well.
+   *
+   * @param sections the members of a JSON object, which replace those of that state
+   */
+  private static String state(String... sections) {
+    String well =
+        """
+        "index": 1, "process": {"self": "lb1", "fleet": "eu", "started": 1}, "nodes": [%s, %s, %s, %s]
+        """
+            .formatted(row("lb1", 1, "alive"), web(1, "alive"), web(2, "alive"), web(3, "alive"));
+    Map<String, JsonValue> all = new TreeMap<>();
+    Stream.concat(Stream.of(well), Stream.of(sections))
+        .forEach(some -> all.putAll(JsonValue.parse("{" + some + "}").asObject().members()));
+    return JsonObject.of(all).compact();
+  }
+
+  private static String row(String name, int host, String state, String... services) {
+    return """
+        {"key": "%s", "address": "10.0.0.%d", "port": 7946, "state": "%s", "products": ["shop"],
+         "services": [%s], "down": [], "tags": []}
+        """
+        .formatted(
+            name,
+            host,
+            state,
+            services.length == 0 ? "" : '"' + String.join("\",\"", services) + '"');
+  }
+
+  private static String web(int number, String state) {
+    return row("web" + number, 10 + number, state, "shop/web:80");
+  }
+
+  private static String problem(
+      String severity, String kind, String text, String about, String node) {
+    return """
+        {"severity": "%s", "kind": "%s", "problem": "%s", "about": "%s", "nodes": ["%s"],
+         "reason": "why", "remedy": "see: serf-handler status", "since": ""}
+        """
+        .formatted(severity, kind, text, about, node);
+  }
+
+  /** Returns what a node sees of the three instances of shop/web. */
+  private static String use(String node, String program, String reason, String... unreached) {
+    return """
+        {"node": "%s", "program": "%s", "service": "shop/web", "instances": 3, "reached": %d, "unreached": [%s]}
+        """
+        .formatted(
+            node,
+            program,
+            3 - unreached.length,
+            Stream.of(unreached)
+                .map(name -> "[\"%s\", \"%s\"]".formatted(name, reason))
+                .collect(Collectors.joining(",")));
+  }
+
+  private static String section(String name, String... items) {
+    return "\"%s\": [%s]".formatted(name, String.join(",", items));
+  }
+
+  /** Opens the page with a {@link #state}, and without serf-handler. */
+  private CannedDashboard show(String... sections) throws IOException {
+    CannedDashboard page = new CannedDashboard(state(sections));
+    canned.add(page);
+    browser.open(page.url());
+    browser.awaitText("seen by lb1");
+    return page;
+  }
+
+  /** Returns the first words of all elements that a CSS selector finds. */
+  private static String named(String selector) {
+    return browser.eval(
+        "[...document.querySelectorAll('%s')].map(one => one.innerText.trim().split(/\\s/)[0]).join(' ')"
+            .formatted(selector));
+  }
+
+  @Test
+  void showsTheWayOfARequest() throws IOException {
+    String hostile = "<img src=x>\\u202e";
+    show(
+        section("uses", use("web1", "", ""), use("lb1", "HAProxy", hostile, "web2")),
+        section("problems", problem("note", "reach", "it reaches 2 of 3", "shop/web", "lb1")));
+    browser.awaitText(
+        "All is well",
+        "lb1 HAProxy reaches 2 of 3 web1 reaches 3 of 3 shop/web 3 of 3 in use"
+            + " web2 not reached by lb1: <img src=x>\\u{202e} web1 web3");
+    assertThat(named(".critical, .warning, img")).as("a note has no colour").isEmpty();
+
+    show(
+        section("uses", use("lb1", "HAProxy", "connection refused", "web1", "web2", "web3")),
+        section("problems", problem("critical", "reach", "it reaches 0 of 3", "shop/web", "lb1")),
+        section("keys0", "[\"shop\", \"web\", 1, \"2026-01-01T00:00:00Z\"]"));
+    browser.awaitText(
+        "shop/web version 1", // The key with the name of the service has no problem.
+        "lb1 HAProxy reaches 0 of 3 shop/web 3 of 3 in use web1 web2 web3 not reached by lb1: connection refused");
+    assertThat(named(".way :is(li, a).critical")).isEqualTo("lb1 shop/web web1 web2 web3");
+    browser.eval("document.querySelector('.service').click()");
+    browser.awaitText("Used by lb1 HAProxy reaches 0 of 3 Instances web1 10.0.0.11:80 not reached");
+  }
+
+  @Test
+  void coloursEverythingLikeItsProblem() throws IOException {
+    show(
+        section(
+            "nodes",
+            row("lb1", 1, "alive"),
+            web(1, "alive"),
+            web(2, "failed"),
+            row("renamed", 11, "failed", "shop/web:80")),
+        section(
+            "problems",
+            problem("critical", "file", "a.cfg is out of date", "a.cfg", "lb1"),
+            problem("critical", "file", "b.cfg is out of date", "b.cfg", "lb1"),
+            problem("warning", "node", "node failed", "", "web2")),
+        section(
+            "changes",
+            "{\"text\": \"web2 failed\", \"about\": \"web2\", \"times\": 4, \"first\": 0, \"last\": 2700000}",
+            "{\"text\": \"a, b joined\", \"first\": 0, \"last\": 240000}"));
+    browser.awaitText(
+        "shop/web 1 of 2 in use",
+        "renamed replaced",
+        "web2 failed 4 times in 45 min",
+        "a, b joined within 4 min");
+    assertThat(browser.eval("document.querySelector('h1').innerText")).isEqualTo("3 problems");
+    assertThat(named("a.critical")).isEqualTo("lb1");
+    assertThat(named("a.warning")).isEqualTo("shop/web web2 web2");
+    assertThat(
+            browser.eval(
+                "new Set([...document.querySelectorAll('.problems .critical h2')].map(getComputedStyle)"
+                    + ".map(style => style.font + style.color)).size"))
+        .isEqualTo("1");
+  }
+
+  @Test
+  void survivesProblemsWithImpossibleNamesAndTimes() throws IOException {
+    String problem =
+        problem("warning", "node", "it is odd", "HALF", "web1")
+            .replace("\"since\": \"", "\"since\": \"+300000-01-01T00:00:00Z");
+    CannedDashboard page =
+        new CannedDashboard(state(section("problems", problem)).replace("HALF", "\\ud800"));
+    canned.add(page);
+    browser.open(page.url());
+    browser.awaitText("web1: it is odd warning since before");
+  }
+
+  @Test
+  void showsAChangeInTurns() throws IOException {
+    String rollout =
+        "{\"about\": \"shop/db\", \"version\": 13, \"having\": %d, \"nodes\": 4, \"from\": \"lb1\", \"isReturn\": %s}";
+    CannedDashboard page =
+        new CannedDashboard(state(section("rollouts", rollout.formatted(2, false))));
+    canned.add(page);
+    page.answer("turns", "[[\"web2\", 1], [\"web3\", 0], [\"web1\", 0], [\"lb1\", 0]]");
+    browser.open(page.url());
+    browser.awaitText("shop/db version 13 is on its way", "Being tried 1 web2");
+    // That was less than the publisher says, so the page asks again.
+    page.answer("turns", "[[\"web2\", 1], [\"web3\", 2], [\"web1\", 0], [\"lb1\", 0]]");
+    browser.awaitText(
+        "2 of 4 nodes, from lb1 Have it 1 web2 Being tried 1 web3 Next, in this order 2 web1 lb1");
+
+    page.answer("state", state(section("rollouts", rollout.formatted(1, true))));
+    page.answer("turns", "[[\"web2\", 1], [\"web3\", -1], [\"web1\", 0], [\"lb1\", 0]]");
+    browser.open(page.url());
+    browser.awaitText(
+        "is being taken back", "Still have it 1 web2 Gave it back 1 web3 Never had it 2");
+  }
+
   /** Serf does not use adjustments that would make the time negative. */
   @ParameterizedTest
-  @CsvSource({
-    "1, true, 1e-5, Round-trip times from a.",
-    "2, true, 1e-5, nearest b: 0.02 ms",
-    "2, true, 0.075, nearest b: 150 ms",
-    "2, false, 1e-5, Serf has no coordinates of the nodes",
-  })
-  void showsTheNetwork(int nodes, boolean known, double height, String text) {
-    try (FakeAgent fake = FakeAgent.start()) {
-      fake.members(
-          Stream.of("a", "b").limit(nodes).map(FakeMember::named).toArray(FakeMember[]::new));
-      Object coordinate =
-          MsgpackValues.map(
-              "Adjustment", -1.0, "Error", 1.5, "Height", height, "Vec", List.of(0.0, 0.0));
-      fake.on(
-          "get-coordinate",
-          exchange -> exchange.reply(MsgpackValues.map("Coord", coordinate, "Ok", known)));
-      open(fake.rpcAddr());
-      browser.awaitText("All is well");
-      browser.eval("[...document.querySelectorAll('main button')].at(-1).click()");
-      browser.awaitText(text);
-    }
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          [["a", -1000000, 10, 0, 0]] | Round-trip times from a.
+          [["a", -1000000, 10, 0, 0], ["b", -1000000, 10, 0, 0]] | nearest b: 0.02 ms
+          [["a", -1000000, 75000, 0, 0], ["b", -1000000, 75000, 0, 0]] | nearest b: 150 ms
+          [] | Serf has no coordinates of the nodes
+          """)
+  void showsTheNetwork(String coordinates, String text) throws IOException {
+    show().answer("map", coordinates);
+    browser.eval(SHOW_NETWORK);
+    browser.awaitText(text);
   }
 
   @Test
@@ -312,7 +491,7 @@ class DashboardIT {
       browser.awaitText(name, "rtl\\u{202e}on", "javascript:alert(1)//: node failed");
       assertThat(browser.eval("document.images.length")).isEqualTo("0");
       Waiting.until(
-          "the title", () -> assertThat(browser.eval("document.title")).startsWith("× 1 problem"));
+          "the title", () -> assertThat(browser.eval("document.title")).contains("1 problem"));
       browser.eval("document.querySelector('.summary a').click()");
       assertThat(browser.eval("location.href")).startsWith("http://127.0.0.1:" + port + "/ui/#");
     }
@@ -334,7 +513,7 @@ class DashboardIT {
               .withStatus("failed")
               .withTag("svc", "shop/db:10.9.0.1:1"));
       open(fake.rpcAddr());
-      browser.awaitText("a: this node sees no other", "2 nodes, 1 also in search");
+      browser.awaitText("a: this node sees no other", "2 nodes, 1 failed, 1 also in search");
       browser.type("input", "db\n");
       Waiting.until(
           "the address of the service, not that of its node",
@@ -347,14 +526,14 @@ class DashboardIT {
           "the focus is in the search again",
           () -> assertThat(browser.eval("document.activeElement.type")).isEqualTo("search"));
       pressEscape();
-      browser.awaitText("a ● alive");
+      browser.awaitText("shop/web 1 of 1 in use");
 
       browser.type("input", "failed");
       Waiting.until(
           "the service without an instance",
           () ->
               assertThat(browser.eval("document.querySelector('.services').innerText"))
-                  .contains("shop/db", "1 of 1 down")
+                  .contains("shop/db", "0 of 1 in use")
                   .doesNotContain("shop/web"));
       browser.eval("(tile => { tile.focus(); tile.click() })(document.querySelector('.tile'))");
       browser.awaitText("Address");
@@ -420,13 +599,15 @@ class DashboardIT {
             exchange.reply(Records.done());
           });
       PackagedProgram agent = open(fake.rpcAddr(), "--config=" + settings);
-      browser.awaitText("web.cfg is out of date", "unknown keyword", "s0:80", "s5:80 +12 more");
-      browser.awaitText("shop/api ○ 2 of 2 in use", "shop/web ○ 0 of 1 in use");
+      browser.awaitText("web.cfg is out of date", "unknown keyword", "s0:80", "s3:80 +14 more");
+      browser.awaitText(
+          "shop/api 2 of 2 in use b c drained, but still in use",
+          "shop/web 0 of 1 in use b drained");
       assertThat(browser.text()).doesNotContain("[NOTICE]", "[ALERT]", "found in configuration");
       browser.eval("document.querySelector('.local summary').click()");
       browser.awaitText("[ALERT]", "found in configuration");
       browser.type("input", "s17");
-      browser.awaitText("alive s17:80 s0:80");
+      browser.awaitText("a s17:80 s0:80");
       browser.eval("location.hash = '#node/b'");
       browser.awaitText("drained since noon Bring it back on b: serf-handler undrain shop/web");
       assertThat(agent.terminate()).isZero();
@@ -477,24 +658,40 @@ class DashboardIT {
       """;
 
   @Test
-  void canBeReadOnEachScreen() {
-    try (FakeAgent fake = FakeAgent.start()) {
-      fake.members(
-          FakeMember.named("a".repeat(100)).withTag("svc", "shop/web:80,shop/" + "b".repeat(60)),
-          FakeMember.named("b").withPort(7947).withStatus("failed").withTag("svc", "shop/web:80"),
-          FakeMember.named("c").withStatus("left").withTag("svc", "shop/web:80"));
-      open(fake.rpcAddr());
-      browser.awaitText("this node sees no other");
-      browser.eval("document.querySelector('.summary a').click()");
-      for (int width : List.of(390, 1400, 1920)) {
-        for (String scheme : List.of("light", "dark")) {
-          browser.emulate(width, 844, scheme);
-          assertThat(browser.eval("document.documentElement.scrollWidth <= innerWidth"))
-              .isEqualTo("true");
-          String lowest = browser.eval(LOWEST_CONTRAST);
-          assertThat(Double.parseDouble(lowest.split(" ", 2)[0])).as(lowest).isBetween(4.5, 20.0);
-        }
+  void canBeReadOnEachScreen() throws IOException {
+    String name = "a".repeat(100);
+    show(
+        section(
+            "nodes",
+            row(name, 1, "alive", "shop/web:80", "shop/" + "b".repeat(60)),
+            web(2, "failed"),
+            web(3, "left")),
+        section("uses", use(name, "HAProxy", "c".repeat(100), name), use("lb2", "", "")),
+        section(
+            "problems",
+            problem("critical", "reach", "it reaches little", "shop/web", name),
+            problem("warning", "node", "node failed", "", "web2"),
+            problem("note", "node", "it is so", "", "web3")),
+        section(
+            "rollouts",
+            "{\"about\": \"shop/db\", \"version\": 1, \"having\": 1, \"nodes\": 2, \"from\": \""
+                + name
+                + "\"}"));
+    browser.eval("document.querySelector('.summary a').click()");
+    browser.awaitText("Address");
+    for (int width : List.of(1920, 1400, 700, 390)) {
+      for (String scheme : List.of("light", "dark")) {
+        browser.emulate(width, 844, scheme);
+        assertThat(browser.eval("document.documentElement.scrollWidth <= " + width))
+            .isEqualTo("true");
+        String lowest = browser.eval(LOWEST_CONTRAST);
+        assertThat(Double.parseDouble(lowest.split(" ", 2)[0])).as(lowest).isBetween(4.5, 20.0);
       }
     }
+    assertThat(
+            browser.eval(
+                "document.querySelector('.nodes').offsetTop < document.querySelector('.changes').offsetTop"))
+        .as("on a phone the nodes stand before the changes")
+        .isEqualTo("true");
   }
 }

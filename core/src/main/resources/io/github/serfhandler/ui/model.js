@@ -1,0 +1,134 @@
+// What follows from the data of the server: nodes, services and instances, and how bad things are with each.
+//
+// Colour has one meaning on the whole page, that of the problems: red for critical (something does not work), amber for
+// warning (it works, but not as it should). Everything that is shown has one of these levels, or 'note', or '' for none.
+
+const LEVELS = ['critical', 'warning', 'note', '']
+
+const UNSAFE = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu
+
+/** How the reasons of services begin that somebody took out of use, or that return by themselves. */
+const PLANNED = /^(drained|set by hand|returns after|works again)/
+
+/** The own address of an instance, as in shop/db:10.0.0.3:5432 or shop/db:[::1]:5432. */
+export const OWN_ADDRESS = /:(\[.+\]|\d+\.[\d.]+)/
+
+/** Shows characters that are invisible or change the order of others as escapes, as the log does. */
+export const safe = text => text.replace(UNSAFE, c => '\\u{' + c.codePointAt(0).toString(16) + '}')
+
+const rank = level => LEVELS.indexOf(level)
+const worst = levels => LEVELS.find(level => levels.includes(level)) ?? ''
+
+export const isProblem = level => level === 'critical' || level === 'warning'
+
+/** A service and a key can have the same name. */
+export const isOfService = ({ kind }) => kind === 'service' || kind === 'reach'
+
+/** Returns the level of the worst of these problems. */
+export const levelOf = problems => worst(problems.map(({ severity }) => severity))
+
+/** For sorting things that have a level. */
+export const worstFirst = (a, b) => rank(a.level) - rank(b.level)
+
+/** Returns the items by each of their keys. */
+export function grouped(items, keys) {
+  const groups = new Map()
+  for (const item of items) {
+    for (const key of [keys(item)].flat()) {
+      if (!groups.has(key)) groups.set(key, [])
+      groups.get(key).push(item)
+    }
+  }
+  return groups
+}
+
+/**
+ * Returns the nodes by name, and the services.
+ *
+ * A node's `state` is that of Serf, or 'missing', or 'replaced' if it has failed and another name has its address now.
+ */
+export function derive(rows, { problems, reasons, kept, uses }) {
+  // A failure is a problem only after some seconds. Until then, nothing looks worse than the list says.
+  const limit = levelOf(problems.filter(({ severity }) => isProblem(severity)))
+  const listed = level => (rank(level) < rank(limit) ? limit : level)
+  const problemsOn = grouped(problems, problem => problem.nodes)
+  const problemsAbout = grouped(problems.filter(isOfService), problem => problem.about)
+  const keptOn = grouped(kept, ([node]) => node)
+  const usesOn = grouped(uses, use => use.node)
+  const usesOf = grouped(uses, use => use.service)
+  const place = row => `${row.address} ${row.port}`
+  const alive = grouped(rows.filter(row => row.state === 'alive'), place)
+
+  const nodes = rows.map(row => {
+    const own = problemsOn.get(row.key) ?? []
+    const isReplaced = row.state === 'failed' && alive.get(place(row))?.length === 1 && own.length === 0
+    const node = { ...row, name: safe(row.key), state: isReplaced ? 'replaced' : row.state, problems: own, uses: usesOn.get(row.key) ?? [] }
+    const stay = (keptOn.get(row.key) ?? []).map(([, text]) => text)
+    node.isAway = ['failed', 'missing'].includes(node.state)
+    node.isGone = node.state !== 'alive' && !node.isAway
+    node.instances = [...new Set([...row.services, ...stay])].map(text => instance(node, text, stay.includes(text), reasons))
+    return node
+  })
+  const counted = nodes.flatMap(node => node.instances).filter(one => one.isInUse || !one.node.isGone)
+  const services = [...grouped(counted, one => one.service)].map(([name, instances]) =>
+    service(name, instances, usesOf.get(name) ?? [], problemsAbout.get(name) ?? [], listed))
+  for (const node of nodes) {
+    node.level = worst([levelOf(node.problems), node.isAway && listed('warning'), ...node.instances.map(one => one.level)])
+    node.text = searchText(node)
+  }
+  return { nodes: new Map(nodes.map(node => [node.key, node])), services: services.sort((a, b) => (a.name < b.name ? -1 : 1)) }
+}
+
+/** An instance as its own node tells it: `word` says in short why it is out of service, `why` in full. */
+function instance(node, text, isKept, reasons) {
+  const isAlive = node.state === 'alive'
+  const isDown = isAlive && node.down.includes(text)
+  const why = isDown ? (reasons[node.key]?.[text.replace(OWN_ADDRESS, '')] ?? '') : '' // These names have no address.
+  const isDrained = why.startsWith('drained')
+  const works = isAlive && !isDown && node.services.includes(text)
+  const word = works ? '' : !isAlive ? `node ${node.state}` : isDrained ? 'drained' : isDown ? 'out of service' : 'not announced'
+  const isBroken = node.isAway || (why !== '' && !PLANNED.test(why))
+  return { node, text, service: text.split(':', 1)[0], works, isInUse: works || isKept, isDrained, isBroken, word, why, level: '', unreached: [] }
+}
+
+/** A service; adds to its instances how bad their state is for it, and who does not reach them. */
+function service(name, instances, uses, problems, listed) {
+  const onAlive = instances.filter(one => !one.node.isAway)
+  const stays = onAlive.length > 0 && onAlive.every(one => one.isDrained && one.isInUse)
+  const isOut = !instances.some(one => one.works)
+  const loss = listed(isOut && !stays ? 'critical' : 'warning')
+  const reach = problems.filter(({ kind }) => kind === 'reach')
+  const users = uses.map(use => ({
+    ...use,
+    level: use.reached < use.instances ? levelOf(reach.filter(({ nodes }) => nodes.includes(use.node))) || 'note' : '',
+  }))
+  const on = grouped(instances, one => one.node.key)
+  for (const user of users) {
+    const reasons = new Map(user.unreached) // An answer has no room for the names of many.
+    const missed = user.level && user.reached === 0 ? instances : [...reasons.keys()].flatMap(node => on.get(node) ?? [])
+    for (const one of missed) if (one.works) one.unreached.push({ user, why: reasons.get(one.node.key) ?? '' })
+  }
+  for (const one of instances) {
+    const isForAll = one.unreached.length === users.length
+    one.level = worst([one.isBroken && loss, ...one.unreached.map(({ user }) => (isForAll || user.reached === 0 ? user.level : 'note'))])
+  }
+  const [product, short] = name.split('/')
+  return {
+    name,
+    product,
+    service: short,
+    instances,
+    users: users.sort((a, b) => !a.program - !b.program || worstFirst(a, b)),
+    inUse: instances.filter(one => one.isInUse).length,
+    level: worst([levelOf(problems), isOut && loss, ...instances.map(one => one.level)]),
+  }
+}
+
+function searchText(node) {
+  const words = [node.name, node.address, node.state, node.level, ...node.products, ...node.services, ...node.tags]
+  if (node.isAway || node.instances.some(one => !one.works && !one.isDrained && !node.isGone)) words.push('down')
+  if (node.instances.some(one => one.isDrained)) words.push('drained')
+  if (node.invalid) words.push('invalid tags')
+  if (isProblem(node.level)) words.push('problem')
+  return [...words, ...new Set(node.uses.map(use => use.program))].join(' ').toLowerCase()
+}

@@ -1,0 +1,112 @@
+// The way of a request: who uses a service, the service, and its instances, with what each of them sees.
+
+import { html } from './html.js'
+import { Checks } from './local.js'
+import { grouped, isOfService, OWN_ADDRESS, safe, worstFirst } from './model.js'
+import { AsOf, ProblemsOf } from './problems.js'
+import { state } from './state.js'
+import { Command, explanation, First, link, list, Mark, NodeLink, number, plural } from './text.js'
+
+const FEW = 8
+const MAX_USERS = 3 // In a row; the details have all of them.
+const MAX_FINDINGS = 3
+const MAX_NAMES = 8
+const MAX_ROWS = 100
+
+const inUse = service => `${number(service.inUse)} of ${number(service.instances.length)} in use`
+const reaches = user => (user.instances > 0 ? `reaches ${number(user.reached)} of ${number(user.instances)}` : 'has none to reach')
+
+const markOf = instance => instance.level || (instance.works ? 'fine' : 'out')
+
+/** What the node of an instance says about it, and what its users see; empty if there is nothing to say. */
+function finding({ works, isInUse, isBroken, word, why, unreached }) {
+  const own = works ? [] : [(isBroken && why ? explanation(why) : word) + (isInUse ? ', but still in use' : '')]
+  const seen = [...grouped(unreached, one => one.why)].map(([reason, all]) =>
+    `not reached by ${safe(list([...new Set(all.map(({ user }) => user.node))]))}${reason && `: ${explanation(reason)}`}`)
+  return [...own, ...seen].join('; ')
+}
+
+const User = user => html`<li class=${user.level}><a href=${link('node', user.node)}>
+  <span class="name">${user.level && html`<${Mark} of=${user.level}/>`}<b>${safe(user.node)}</b> <span class="quiet">${safe(user.program)}</span></span>${' '}
+  <span class="sees">${reaches(user)}</span></a></li>`
+
+/** The load balancers, and those that miss something. Many others are one line. */
+function Users({ service: { name, users } }) {
+  const shown = users.length > MAX_USERS ? users.filter(user => user.program || user.level).sort(worstFirst).slice(0, MAX_USERS) : users
+  const others = users.filter(user => !shown.includes(user))
+  const missing = others.filter(user => user.level).length
+  return html`<ul class="users" aria-label="Used by">${shown.map(User)}
+    ${others.length > 0 && html`<li><a href=${link('service', name)}>
+      <span class="name">${plural(others.length, shown.length ? 'other node' : 'node')}</span>${' '}
+      <span class="sees">${missing ? `${number(missing)} with fewer` : others.length === 1 ? reaches(others[0]) : others[0].instances > 0 ? 'reach all' : 'have none to reach'}</span></a></li>`}</ul>`
+}
+
+/** A line for each finding, with the instances that it is about; then the others. */
+function Instances({ service: { name, instances } }) {
+  const lines = [...grouped([...instances].sort((a, b) => worstFirst(a, b) || a.works - b.works), finding)]
+  const findings = lines.filter(([text]) => text)
+  const hidden = findings.slice(MAX_FINDINGS).flatMap(([, some]) => some).length
+  const more = text => html`<a class="rest" href=${link('service', name)}>${text}</a>`
+  const Line = ([text, some]) => {
+    const count = some.length > MAX_NAMES + 1 ? MAX_NAMES : some.length
+    return html`<li>${some.slice(0, count).map(one => html`<${NodeLink} name=${one.node.key} mark=${markOf(one)}/> `)}
+      ${count < some.length && more(`+${number(some.length - count)} more`)}
+      ${text && html` <span class="finding">${text}</span>`}</li>`
+  }
+  return html`<ul class="targets" aria-label="Instances">${findings.slice(0, MAX_FINDINGS).map(Line)}
+    ${hidden > 0 && html`<li>${more(`+${number(hidden)} more with other findings`)}</li>`}
+    ${lines.filter(([text]) => !text).map(Line)}</ul>`
+}
+
+const Way = service => html`<li class="way" key=${service.name}>
+  ${service.users.length > 0 && html`<${Users} service=${service}/> <span class="arrow in"/>`}
+  <a class=${'service ' + service.level} href=${link('service', service.name)}>
+    <span class="name">${service.level && html`<${Mark} of=${service.level}/>`}${service.product}/<b>${service.service}</b></span>${' '}
+    <span class="sees">${inUse(service)}</span></a>
+  <span class="arrow"/> <${Instances} service=${service}/></li>`
+
+const hasBalancer = service => service.users.some(user => user.program)
+
+/** First what is wrong, then what customers use. */
+export function Services({ shown }) {
+  const sorted = [...shown].sort((a, b) => worstFirst(a, b) || hasBalancer(b) - hasBalancer(a) || !a.users.length - !b.users.length)
+  const isUsed = shown.some(service => service.users.length > 0)
+  return html`<section class=${isUsed ? 'services' : 'services unused'}><h2>Services<${AsOf}/></h2>
+    <div class="card"><div class="way heads" aria-hidden="true">${isUsed && html`<span>Used by</span>`}<span>Service</span><span>Instances</span></div>
+      <ul><${First} of=${sorted} count=${FEW} as=${Way}/></ul></div>
+  </section>`
+}
+
+// ---- Details
+
+/** The address and port of an instance. */
+function endpoint({ node, text, service }) {
+  const port = text.replace(OWN_ADDRESS, '').slice(service.length)
+  const address = port && node.address.includes(':') ? `[${node.address}]` : node.address
+  return (OWN_ADDRESS.exec(text)?.[1] ?? address) + port
+}
+
+/** All that is known of an instance, and the command that brings a drained one back. */
+export function InstanceDetails({ instance, children }) {
+  const { node, text, service, why, word, isDrained } = instance
+  const found = finding({ ...instance, word: explanation(why) || word })
+  return html`<li><${Mark} of=${markOf(instance)}/> ${children} <span class="address">${endpoint(instance)}</span>
+    ${found && html`<p>${found}</p>`}
+    ${isDrained && html`<p class="remedy">Bring it back on ${node.name}: <${Command} text=${`serf-handler undrain ${service}`}/></p>`}
+    <${Checks} node=${node} service=${text}/></li>`
+}
+
+/** What a node sees of a service. */
+export const UseDetails = ({ use, children }) => html`<li><${Mark} of=${use.level || (use.instances > 0 ? 'fine' : 'out')}/> ${children}${' '}
+  <span class="quiet">${safe(use.program)}</span> <span class="address">${reaches(use)}</span></li>`
+
+export function ServiceDetails({ name }) {
+  const service = state.services.find(one => one.name === name)
+  if (!service) return html`<h2>${safe(name)}</h2><${ProblemsOf} name=${name} where=${isOfService}/><p>No node announces this service.</p>`
+  const instances = [...service.instances].sort((a, b) => worstFirst(a, b) || a.works - b.works)
+  return html`<h2>${name}</h2><p class="quiet">${inUse(service)}</p><${ProblemsOf} name=${name} where=${isOfService}/>
+    ${service.users.length > 0 && html`<h3>Used by</h3><ul class="instances"><${First} of=${[...service.users].sort(worstFirst)} count=${FEW} as=${use =>
+      html`<${UseDetails} use=${use}><a href=${link('node', use.node)}>${safe(use.node)}</a></>`}/></ul>`}
+    <h3>Instances</h3><ul class="instances"><${First} of=${instances} count=${MAX_ROWS} as=${one =>
+      html`<${InstanceDetails} instance=${one}><a href=${link('node', one.node.key)}>${one.node.name}</a></>`}/></ul>`
+}
