@@ -185,7 +185,6 @@ public final class Dashboard implements AutoCloseable {
   @Override
   public void close() {
     queries.shutdownNow();
-    others.disconnect();
     state.close();
   }
 }

@@ -5,9 +5,9 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Coordinate;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
-import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.config.ConfigEvent;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
@@ -33,7 +33,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -45,17 +44,16 @@ import org.jspecify.annotations.Nullable;
 final class OtherNodes {
   private static final long COORDINATES_NANOS = Duration.ofMinutes(1).toNanos();
 
+  /** For each digit of the number of members, as gossip needs longer with them. */
+  private static final Duration TURNS_TIMEOUT = Duration.ofSeconds(2);
+
   private final Supplier<SerfClient> agent;
   private final System.Logger log;
   private final LongSupplier nanoTime;
-
-  /** For {@link #turns}: Serf logs errors if a connection ends before the time of its query. */
-  private final AtomicReference<@Nullable SerfClient> lasting = new AtomicReference<>();
-
   private @Nullable JsonValue coordinates;
   private long coordinatesAt;
 
-  /** Creates it with a function that returns a new connection. */
+  /** Creates it with a function that returns a new connection, which is closed after use. */
   OtherNodes(Supplier<SerfClient> agent, LongSupplier nanoTime, System.Logger log) {
     this.agent = agent;
     this.log = log;
@@ -114,41 +112,29 @@ final class OtherNodes {
    * Asks all nodes of a product for their part in its rollout. It has one at a time, which may be
    * about several keys.
    *
-   * @return {@code [NAME, TURN]} of each that tells it, in the order of their turns; see {@link
-   *     Place#turn}
+   * @return {@code [NAME, TURN, POSITION]} of each that tells its {@link Place} in time
    */
   JsonValue turns(Snapshot snapshot, Key key) {
-    Map<String, Place> places = new TreeMap<>();
-    SerfClient client = lasting.get();
-    if (client == null) {
-      client = agent.get();
-      lasting.set(client);
-    }
-    try {
-      new FleetQuery(client, alive(snapshot))
-          .only(QueryRequest.builder(NodeStatus.QUERY), ofProduct(snapshot, key.product()))
+    List<String> all = alive(snapshot);
+    // To its end, or Serf logs an error. So it is short, and the page asks again for who is late.
+    QueryRequest.Builder question =
+        QueryRequest.builder(NodeStatus.QUERY)
+            .timeout(TURNS_TIMEOUT.multipliedBy(String.valueOf(all.size()).length()))
+            .end(QueryEnd.TIMEOUT);
+    List<JsonArray> rows = new ArrayList<>();
+    try (SerfClient client = agent.get()) {
+      new FleetQuery(client, all)
+          .only(question, ofProduct(snapshot, key.product()))
           .answers()
           .forEach(
-              (name, answer) -> place(name, answer, key).ifPresent(at -> places.put(name, at)));
-    } catch (SerfException e) {
-      disconnect(); // The page asks again.
-      throw e;
+              (name, answer) -> place(name, answer, key).ifPresent(at -> rows.add(turn(name, at))));
     }
-    return JsonArray.of(
-        places.entrySet().stream()
-            .sorted(Map.Entry.comparingByValue(Comparator.comparing(Place::position)))
-            .map(
-                one ->
-                    JsonArray.of(JsonValue.of(one.getKey()), JsonValue.of(one.getValue().turn())))
-            .toList());
+    return JsonArray.of(rows);
   }
 
-  /** Closes the connection that stays open between calls. Any thread may call this. */
-  void disconnect() {
-    SerfClient client = lasting.getAndSet(null);
-    if (client != null) {
-      client.close();
-    }
+  private static JsonArray turn(String name, Place place) {
+    return JsonArray.of(
+        JsonValue.of(name), JsonValue.of(place.turn()), JsonValue.of(place.position()));
   }
 
   private Optional<Place> place(String node, Payload answer, Key key) {

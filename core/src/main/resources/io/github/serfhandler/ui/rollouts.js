@@ -5,20 +5,22 @@ import { grouped, safe } from './model.js'
 import { state, useData } from './state.js'
 import { First, link, NodeLink, number, plural } from './text.js'
 
-const { useEffect, useState } = preactHooks
+const { useEffect, useRef, useState } = preactHooks
 
 const FEW = 7
-const AGAIN_MILLIS = 3000
+const AGAIN_MILLIS = 1000
 
 /**
- * Returns [name, turn] of the nodes in their order; the turn is 0 before it, and -1 after the node gave the version back.
+ * Returns [name, turn, position] of the nodes in their order; the turn is 0 before it, and -1 after the node gave the version back.
  * Asks the nodes when a turn begins, and again as long as their answers do not add up to what the publisher says.
  */
 function useTurns({ about, having, nodes, isReturn }) {
   const [product, key] = about.split('/')
   const [round, setRound] = useState(0)
   const data = useData(`turns?product=${encodeURIComponent(product)}&name=${encodeURIComponent(key)}`, `${having} ${isReturn} ${round}`)
-  const turns = Array.isArray(data) ? data : []
+  const known = useRef(new Map()).current // An answer can get lost; then the last one counts.
+  if (Array.isArray(data)) data.forEach(row => known.set(row[0], row))
+  const turns = [...known.values()].sort(([, , a], [, , b]) => (a < b ? -1 : 1))
   useEffect(() => {
     const isPending = !Array.isArray(data) && !data.error
     if (isPending || (turns.length >= nodes && turns.filter(([, turn]) => turn > 0).length === having)) return

@@ -534,7 +534,7 @@ class DashboardTest {
         member("d", ALIVE, WEB));
     JsonValue unused = first();
     assertThat(json("/ui/data/turns?product=shop&name=db").compact())
-        .isEqualTo("[[\"b\",1],[\"a\",0]]");
+        .isEqualTo("[[\"a\",0,\"1A\"],[\"b\",1,\"0Z\"]]");
   }
 
   @Test

@@ -149,8 +149,7 @@ class DashboardIT {
     browser.awaitText("web2 missing");
     nodes.get(1).resume();
     nodes.get(0).join(nodes.get(1));
-    browser.awaitText(
-        "web2 came back", "db1 failed", "shop/db 0 of 1 in use", "shop/web 2 of 2 in use");
+    browser.awaitText("web2 came back", "db1 failed", "db1 node failed", "shop/web 2 of 2 in use");
   }
 
   @Test
@@ -428,16 +427,20 @@ class DashboardIT {
     CannedDashboard page =
         new CannedDashboard(state(section("rollouts", rollout.formatted(2, false))));
     canned.add(page);
-    page.answer("turns", "[[\"web2\", 1], [\"web3\", 0], [\"web1\", 0], [\"lb1\", 0]]");
+    page.answer(
+        "turns",
+        "[[\"lb1\", 0, \"1\"], [\"web1\", 0, \"0c\"], [\"web2\", 1, \"0a\"], [\"web3\", 0, \"0b\"]]");
     browser.open(page.url());
     browser.awaitText("shop/db version 13 is on its way", "Being tried 1 web2");
-    // That was less than the publisher says, so the page asks again.
-    page.answer("turns", "[[\"web2\", 1], [\"web3\", 2], [\"web1\", 0], [\"lb1\", 0]]");
+    // That was less than the publisher says, so the page asks again. Most answers get lost.
+    page.answer("turns", "[[\"web3\", 2, \"0b\"]]");
     browser.awaitText(
         "2 of 4 nodes, from lb1 Have it 1 web2 Being tried 1 web3 Next, in this order 2 web1 lb1");
 
     page.answer("state", state(section("rollouts", rollout.formatted(1, true))));
-    page.answer("turns", "[[\"web2\", 1], [\"web3\", -1], [\"web1\", 0], [\"lb1\", 0]]");
+    page.answer(
+        "turns",
+        "[[\"lb1\", 0, \"1\"], [\"web1\", 0, \"0c\"], [\"web2\", 1, \"0a\"], [\"web3\", -1, \"0b\"]]");
     browser.open(page.url());
     browser.awaitText(
         "is being taken back", "Still have it 1 web2 Gave it back 1 web3 Never had it 2");
