@@ -149,7 +149,7 @@ public final class ProblemList {
     sink.gauge(
         "serf_handler_problems",
         "Number of problems that serf-handler status shows, without notes.",
-        problems.stream().filter(problem -> !problem.isNote()).count());
+        (double) problems.stream().filter(problem -> !problem.isNote()).count());
     Set<List<String>> seen = new HashSet<>();
     for (Problem problem : problems) {
       List<String> labels =
