@@ -7,7 +7,6 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.OwnFile;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,6 +17,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -228,21 +228,31 @@ final class AnnouncedTags {
 
   /** Returns {@link #isShadowed} for many services, as long as nothing changes. */
   Predicate<Registration> shadowed() {
-    Map<Owner, Map<String, List<ServiceRegistration>>> others = new HashMap<>();
+    Map<String, List<Registration>> byName =
+        registrations.all().stream().collect(Collectors.groupingBy(Registration::name));
+    List<ServiceRegistration> ofAgent = ofAgent().toList();
     return service ->
         service.isWithoutToken()
             && !service.isNode
-            && others
-                .computeIfAbsent(service.owner(), this::ofOthers)
-                .getOrDefault(service.name(), List.of())
-                .stream()
+            && Stream.concat(
+                    before(service, byName.getOrDefault(service.name(), List.of())),
+                    ofAgent.stream()
+                        .filter(one -> service.name().equals(one.product() + "/" + one.service())))
                 .anyMatch(service::isAtPlaceOf);
   }
 
-  /** Returns the services that somebody may not change, by {@code PRODUCT/SERVICE}. */
-  private Map<String, List<ServiceRegistration>> ofOthers(Owner by) {
-    return notChangeable(by)
-        .collect(Collectors.groupingBy(one -> one.product() + "/" + one.service()));
+  /**
+   * Returns the registrations that come before one, as its owner may not change them. Of two local
+   * users, the first one does: else each could turn off the checks of the other by a twin.
+   */
+  private static Stream<ServiceRegistration> before(Registration service, List<Registration> all) {
+    Owner owner = service.owner();
+    int place = all.indexOf(service);
+    return IntStream.range(0, all.size())
+        .filter(i -> i < place || all.get(i).owner().mayChange(owner))
+        .mapToObj(all::get)
+        .filter(other -> !owner.mayChange(other.owner()))
+        .map(Registration::inCatalog);
   }
 
   /** Returns the services whose checks do not count, since others announce them in the tags. */
@@ -269,12 +279,17 @@ final class AnnouncedTags {
   }
 
   private Stream<ServiceRegistration> notChangeable(Owner by) {
-    Set<String> added = own.services();
     return Stream.concat(
         registrations.all().stream()
             .filter(one -> !by.mayChange(one.owner()))
             .map(Registration::inCatalog),
-        services().stream()
-            .filter(one -> OwnTags.entries(one).stream().noneMatch(added::contains)));
+        ofAgent());
+  }
+
+  /** Returns the services in the tags that serf-handler has not added. */
+  private Stream<ServiceRegistration> ofAgent() {
+    Set<String> added = own.services();
+    return services().stream()
+        .filter(one -> OwnTags.entries(one).stream().noneMatch(added::contains));
   }
 }

@@ -118,6 +118,23 @@ class LocalServicesTest {
   }
 
   @Test
+  void aTwinOfAnotherUserDoesNotTurnOffTheChecksOfTheFirst() {
+    Owner alice = new Owner(false, "alice");
+    Owner bob = new Owner(false, "bob");
+    services.register(web(80, ttl("hers", TTL, Duration.ZERO)), alice);
+    List<CheckSpec> his = List.of(ttl("his", TTL, Duration.ZERO));
+    services.register(
+        new LocalService("twin", "shop", "web", 80, null, List.of("udp"), Map.of(), his, false),
+        bob);
+    assertThat(services.report("hers", PASSING, "", alice)).isTrue();
+    assertThat(services.report("his", CRITICAL, "", bob)).isTrue();
+    assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:80").doesNotContainKey("down");
+    assertThat(services.report("hers", CRITICAL, "", alice)).isTrue();
+    assertThat(services.report("his", PASSING, "", bob)).isTrue();
+    assertThat(plan(EMPTY)).containsEntry("down", "shop/web:80");
+  }
+
+  @Test
   void workersWithoutAPortAreDownOnlyTogether() {
     services.register(service("a", "shop", 0, false, ttl("ttl-a", TTL, Duration.ZERO)));
     services.register(service("b", "shop", 0, false, ttl("ttl-b", TTL, Duration.ZERO)));
