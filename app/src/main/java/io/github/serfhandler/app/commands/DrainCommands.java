@@ -11,6 +11,7 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.text.NodeReasons;
 import io.github.serfhandler.app.wiring.Wiring;
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
@@ -90,6 +91,10 @@ final class DrainCommands {
   private static final Duration KEPT_LIMIT = Duration.ofSeconds(10);
 
   private static final int MAX_LISTED = 10;
+
+  /** What a query has space for. The other services of a node change with the same message. */
+  private static final int MAX_NAMES_LENGTH = 600;
+
   private static final Pattern EVERY_PRODUCT = Pattern.compile("\\*");
 
   private final Invocation invocation;
@@ -370,6 +375,16 @@ final class DrainCommands {
     invocation.warn("not all nodes use %s yet: %s".formatted(name, reason));
   }
 
+  /** Returns the services of this node that only its record has. */
+  private List<ServiceRegistration> untagged(String self, ServiceTags tags) {
+    Set<String> named = new HashSet<>();
+    tags.node().services().forEach(one -> named.add(one.toString()));
+    Catalog members = Wiring.records(invocation.settings()).apply(Catalog.of(client.members()));
+    return members.node(self).map(Node::services).orElse(List.of()).stream()
+        .filter(one -> !named.contains(one.toString()))
+        .toList();
+  }
+
   /** Returns the nodes that have not followed yet, each with the reason. */
   private SortedMap<String, String> ask(Set<String> awaited, boolean hasAgent) {
     SortedMap<String, String> open = new TreeMap<>(NaturalOrder.INSTANCE);
@@ -377,8 +392,16 @@ final class DrainCommands {
     Fleet fleet = new Fleet(client, invocation);
     boolean isAll = awaited.contains(LocalServices.ALL);
     List<ServiceRegistration> services = new ArrayList<>();
+    List<ServiceRegistration> untagged = untagged(fleet.self(), tags);
     for (String entry : awaited) {
-      List<ServiceRegistration> found = isAll ? tags.node().services() : tags.services(entry);
+      List<ServiceRegistration> found =
+          new ArrayList<>(isAll ? tags.node().services() : tags.services(entry));
+      for (ServiceRegistration one : untagged) {
+        String place = one.toString();
+        if (isAll || place.equals(entry) || ServiceTags.withoutPort(place).equals(entry)) {
+          found.add(one);
+        }
+      }
       if (inUse && found.isEmpty()) {
         Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
         String reason = ChecksCommand.reason(entry, confDir);
@@ -397,7 +420,12 @@ final class DrainCommands {
     if (services.isEmpty()) {
       return open;
     }
-    List<String> names = isAll ? List.of() : services.stream().map(Object::toString).toList();
+    List<String> names = new ArrayList<>();
+    for (ServiceRegistration one : isAll ? List.<ServiceRegistration>of() : services) {
+      if (String.join("...", names).length() < MAX_NAMES_LENGTH) {
+        names.add(one.toString());
+      }
+    }
     UseQuery query = new UseQuery(fleet.self(), names, inUse);
     SortedSet<String> expected = fleet.alive();
     expected.removeAll(finished);
