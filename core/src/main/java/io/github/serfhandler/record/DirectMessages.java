@@ -395,7 +395,6 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /** Returns the pause until the next test; zero if this one has succeeded. */
   private Duration test() throws InterruptedException {
-    reason = ""; // Others tell that an agent is away.
     if (isNew.getAndSet(false)) {
       reset();
     }
@@ -416,6 +415,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         return Duration.ZERO;
       }
     } catch (SerfException e) {
+      reason = ""; // Others tell that an agent is away.
       log.log(Level.DEBUG, "cannot test direct messages: " + e.getMessage());
     }
     boolean waitsForKey = key == null && questionPause.isReset();

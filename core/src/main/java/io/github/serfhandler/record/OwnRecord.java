@@ -213,6 +213,11 @@ final class OwnRecord {
     return readers.add(node);
   }
 
+  /** Forgets a node where an older version runs again. */
+  synchronized void removeReader(String node) {
+    readers.remove(node);
+  }
+
   /** Forgets nodes that are gone, when they are as many as the others. */
   synchronized void keepReaders(Set<String> present) {
     if (readers.size() > MIN_READERS && readers.size() > 2 * present.size()) {

@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -81,6 +83,12 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
 
   /** How long a node may need to ask for the first record. */
   private static final long SETTLE_NANOS = Duration.ofSeconds(5).toNanos();
+
+  /** The same for each member of a larger cluster, where it waits longer for Serf's key. */
+  private static final long SETTLE_NANOS_PER_NODE = Duration.ofSeconds(1).toNanos();
+
+  /** The same at most, and for a node with a record: an older one can only have kept the tag. */
+  private static final long MAX_SETTLE_NANOS = Duration.ofMinutes(6).toNanos();
 
   /** What is sent on average and at once: for 1,000 nodes a change a second, and seven at once. */
   private static final int SENT_BYTES_PER_SECOND = 1 << 20;
@@ -159,8 +167,11 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
   private volatile Runnable source = () -> {};
   private boolean started;
 
-  /** Since when a node has not asked for the record of this one; null if all have. */
-  private volatile @Nullable Long unreadSince;
+  /** Since when alive nodes could have asked for the record of this one, and have not. */
+  private final Map<String, Long> unread = new ConcurrentHashMap<>();
+
+  /** When the first of them counts as an older node; null if there is none. */
+  private volatile @Nullable Long olderAt;
 
   @GuardedBy("this")
   private final Map<String, Question> questions = new HashMap<>();
@@ -292,18 +303,28 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     self = node;
     catalog = members;
     Set<String> readers = own.readers();
-    boolean isRead = true;
+    long now = nanoTime.getAsLong();
+    long settle = members.nodes().size() * SETTLE_NANOS_PER_NODE;
+    settle = Math.min(MAX_SETTLE_NANOS, Math.max(SETTLE_NANOS, settle));
+    boolean hasRecord = own.record().isPresent();
+    Set<String> awaited = new HashSet<>();
+    long wait = Long.MAX_VALUE;
     for (Node one : members.nodes()) {
-      if (!one.name().equals(self)) {
-        isRead &= one.status() != MemberStatus.ALIVE || readers.contains(one.name());
-        if (records.isMissing(one)) {
-          ask(one.name(), one.tags().getOrDefault(Node.RECORD, ""), /* isCheck= */ false);
-        }
+      if (one.name().equals(self)) {
+        continue;
+      }
+      if (hasRecord && one.status() == MemberStatus.ALIVE && !readers.contains(one.name())) {
+        awaited.add(one.name());
+        long waited = now - unread.computeIfAbsent(one.name(), first -> now);
+        boolean hasTag = one.tags().containsKey(Node.RECORD);
+        wait = Math.min(wait, (hasTag ? MAX_SETTLE_NANOS : settle) - waited);
+      }
+      if (records.isMissing(one)) {
+        ask(one.name(), one.tags().getOrDefault(Node.RECORD, ""), /* isCheck= */ false);
       }
     }
-    Long since = unreadSince;
-    unreadSince =
-        isRead || !own.record().isPresent() ? null : since == null ? nanoTime.getAsLong() : since;
+    unread.keySet().retainAll(awaited);
+    olderAt = awaited.isEmpty() ? null : now + wait;
   }
 
   /**
@@ -312,13 +333,13 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
    * none.
    */
   public long olderNodesIn() {
-    Long since = unreadSince;
+    Long at = olderAt;
     if (sender.hasFailed()) {
       return 0;
-    } else if (since == null) {
+    } else if (at == null) {
       return own.record().isPresent() ? WorkerThread.NEVER : SETTLE_NANOS;
     }
-    return Math.max(0, since + SETTLE_NANOS - nanoTime.getAsLong());
+    return Math.max(0, at - nanoTime.getAsLong());
   }
 
   /**
@@ -622,7 +643,12 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
       own.record().ifPresent(record -> tell(RecordMessage.write(hash(record.hash())), now));
     }
     due.forEach(one -> send(List.of(one.getKey()), RecordMessage.write(one.getValue()), now));
-    older.forEach(records::remove);
+    for (String node : older) {
+      records.remove(node);
+      own.removeReader(node);
+      unread.put(node, now - MAX_SETTLE_NANOS);
+      isUnsaved = true;
+    }
     return next;
   }
 

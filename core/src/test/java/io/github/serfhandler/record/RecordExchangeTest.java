@@ -62,6 +62,34 @@ class RecordExchangeTest {
     return JsonValue.parse(text.replace('\'', '"')).asObject();
   }
 
+  @Test
+  void takesANodeForAnOlderOneOnceItHasGoneBack() {
+    assertThat(first.seesOlderNodes()).isFalse();
+    third.goBack();
+    fleet.pass(Duration.ofMinutes(1));
+    assertThat(first.seesOlderNodes()).isTrue();
+    third.start();
+    fleet.pass(Duration.ofMinutes(1));
+    first.register("shop/new:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+    fleet.pass(Duration.ofSeconds(10));
+    assertThat(first.seesOlderNodes()).isFalse();
+  }
+
+  /** Else all would publish the metadata of all their services, as configuration. */
+  @Test
+  void takesNoNodeForAnOlderOneThatIsSlowToStartInALargerFleet() {
+    RecordFleet large = new RecordFleet(40, 1);
+    for (Peer peer : large.peers) {
+      peer.register("shop/web:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+      peer.join();
+    }
+    large.peers.get(1).stop();
+    large.pass(Duration.ofSeconds(30));
+    assertThat(large.peers.get(0).seesOlderNodes()).isFalse();
+    large.pass(Duration.ofSeconds(15));
+    assertThat(large.peers.get(0).seesOlderNodes()).isTrue();
+  }
+
   private static Stream<Arguments> records() {
     String service = "'shop/a:1': {'state': 'works', 'x': %s}";
     String places = IntStream.range(1, 9_999).mapToObj(i -> "a/b:" + i).collect(joining(","));

@@ -231,6 +231,10 @@ final class RecordFleet {
       return new Member(name, InetAddress.getLoopbackAddress(), 1 + number, tags, status);
     }
 
+    boolean seesOlderNodes() {
+      return exchange.olderNodesIn() == 0;
+    }
+
     boolean runs() {
       return exchange != null;
     }
