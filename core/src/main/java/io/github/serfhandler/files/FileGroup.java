@@ -674,7 +674,8 @@ final class FileGroup {
           state,
           problem.toString(),
           isRejected ? "its check rejects it: " + problem.cause() : problem.reason(),
-          warned);
+          warned,
+          isStopped());
     }
 
     /** Schedules the replacement of what another program has written. */

@@ -57,9 +57,15 @@ public record GroupStatus(
    * @param reason why the file was rejected or failed, with what its check printed; otherwise empty
    * @param cause the same in one line
    * @param isDisputed whether another program writes the file, too
+   * @param isStopped whether the program that is updated with it has ended
    */
   public record FileStatus(
-      Path path, State state, String reason, String cause, boolean isDisputed) {
+      Path path, State state, String reason, String cause, boolean isDisputed, boolean isStopped) {
+    /** Creates the state of a file whose program runs, or is not known. */
+    public FileStatus(Path path, State state, String reason, String cause, boolean isDisputed) {
+      this(path, state, reason, cause, isDisputed, /* isStopped= */ false);
+    }
+
     /** Returns the name without its directory. */
     public String name() {
       return String.valueOf(path.getFileName());
@@ -76,6 +82,13 @@ public record GroupStatus(
         found.add(Problem.critical(Kind.FILE, name() + " is out of date").because(cause));
       } else if (!reason.isEmpty()) {
         found.add(Problem.warning(Kind.FILE, name() + " waits for configuration").because(cause));
+      }
+      if (isStopped) { // No other program is updated while it runs.
+        found.add(
+            Problem.critical(Kind.FILE, "HAProxy does not run")
+                .because(
+                    "its socket refuses connections, so nothing serves the clients of " + name())
+                .fix("start it; if that fails, its log says why: systemctl start haproxy"));
       }
       if (isDisputed) {
         found.add(
@@ -131,7 +144,9 @@ public record GroupStatus(
               .because("its disk or network share does not answer")
               .fix("check the mount"));
     }
-    if (!cause.isEmpty()) {
+    // A program that does not run needs no reload: it reads its file when it starts.
+    boolean isStopped = !files.isEmpty() && files.stream().allMatch(FileStatus::isStopped);
+    if (!cause.isEmpty() && !isStopped) {
       found.add(
           files.isEmpty()
               ? Problem.critical(Kind.HANDLER, name + " fails")

@@ -8,6 +8,7 @@ import io.github.serfhandler.util.RetrySchedule;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -22,6 +23,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class LiveProgram {
   private static final Duration MAX_RETRY = Duration.ofSeconds(30);
+
+  /** A program that does not run is soon started again, and a refused connection costs nothing. */
+  private static final Duration STOPPED_RETRY = Duration.ofSeconds(1);
+
+  /** A program that wants to be asked again is asked this often, so that its end is noticed. */
+  private static final Duration MAX_PAUSE = Duration.ofSeconds(3);
 
   /** After so many reloads without effect, the program has not just been slow to start. */
   private static final int VAIN_RELOADS = 3;
@@ -87,6 +94,7 @@ final class LiveProgram {
       return;
     }
     sent = snapshot;
+    boolean wasStopped = isStopped;
     isStopped = false;
     LiveUpdate.Result result;
     try {
@@ -100,8 +108,13 @@ final class LiveProgram {
       return;
     }
     schedule.succeeded();
+    if (wasStopped && reload != null && reload.hasFailed()) {
+      reload.request(Set.of()); // It had nothing to reload, and its next attempt may be far away.
+    }
     tell(result.unreached());
-    result.again().ifPresent(again -> schedule.schedule(now(), again));
+    result
+        .again()
+        .ifPresent(again -> schedule.schedule(now(), Collections.min(List.of(again, MAX_PAUSE))));
     if (!result.done().isEmpty()) {
       updates++;
       context.log().accept(Level.INFO, file + ": " + result.done());
@@ -159,6 +172,9 @@ final class LiveProgram {
 
   private void reportUnreachable(String reason) {
     schedule.failed(now());
+    if (isStopped) {
+      schedule.schedule(now(), STOPPED_RETRY);
+    }
     unreached = List.of(); // Nobody knows.
     if (fileReplaced && reload != null) {
       // No failure yet: this is how the program is started for the first time.

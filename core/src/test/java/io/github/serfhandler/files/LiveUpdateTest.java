@@ -207,13 +207,36 @@ class LiveUpdateTest {
   }
 
   @Test
+  void namesAProgramThatDoesNotRunUntilItIsStarted() {
+    FileGroupFixture fixture = fixture();
+    fixture.offer("0");
+    fixture.outcome = what -> FileGroupFixture.exited(1); // There is nothing to reload.
+    liveUpdate.failure = Optional.of("connection refused");
+    liveUpdate.isStopped = true;
+    fixture.offer("1");
+    fixture.pass(Duration.ofMinutes(10));
+    assertThat(fixture.group.status().problems())
+        .singleElement()
+        .asString()
+        .startsWith("HAProxy does not run: ")
+        .endsWith("systemctl start haproxy");
+    liveUpdate.failure = Optional.empty();
+    fixture.outcome = what -> FileGroupFixture.exited(0);
+    fixture.pass(Duration.ofSeconds(2));
+    assertThat(fixture.group.status().problems()).isEmpty();
+  }
+
+  @Test
   void repeatsTheUpdateOnRequest() throws IOException {
     Files.writeString(path, "0");
     FileGroupFixture fixture = fixture();
-    liveUpdate.standing = new LiveUpdate.Result(false, Optional.of(Duration.ofSeconds(5)), "");
+    liveUpdate.standing = new LiveUpdate.Result(false, Optional.of(Duration.ofSeconds(2)), "");
     fixture.offer("0");
-    fixture.pass(Duration.ofSeconds(16));
+    fixture.pass(Duration.ofSeconds(7));
     assertThat(liveUpdate.calls()).hasSize(4);
+    liveUpdate.standing = new LiveUpdate.Result(false, Optional.of(Duration.ofMinutes(1)), "");
+    fixture.pass(Duration.ofSeconds(8));
+    assertThat(liveUpdate.calls()).as("it may have ended").hasSize(3);
     liveUpdate.standing = FINE;
     fixture.pass(Duration.ofMinutes(10));
     assertThat(liveUpdate.calls()).hasSize(1);
