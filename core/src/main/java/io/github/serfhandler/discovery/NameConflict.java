@@ -1,15 +1,19 @@
 package io.github.serfhandler.discovery;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.LogStream;
 import io.github.serfhandler.client.LogStream.LogEvent;
 import io.github.serfhandler.client.LogStream.LogLevel;
 import io.github.serfhandler.client.LogStream.LogLine;
+import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.util.Addresses;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The agents of the cluster vote, and the one that joined last ends some two seconds later; if
  * systemd starts it again, so it does every few seconds. Only the logs of the agents say why: that
  * of the agent itself ({@link #reason}), and that of the members that it has tried to join ({@link
- * #problems}).
+ * #problems}). A conflict is over when the other machine has joined with another name, or when its
+ * attempts have stopped.
  */
 public final class NameConflict implements FollowListener, AutoCloseable {
   private static final Duration NEW = Duration.ofSeconds(10);
@@ -36,8 +41,13 @@ public final class NameConflict implements FollowListener, AutoCloseable {
    */
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
-  /** How long a conflict lasts after its last line; the agent may start every 15 s or so. */
+  /**
+   * How long a conflict lasts at most after its last line; the agent may start every 15 s or so.
+   */
   private static final Duration LASTING = Duration.ofMinutes(1);
+
+  /** How much later than expected the next attempt may be. */
+  private static final Duration DELAY = Duration.ofSeconds(5);
 
   /** After a connection the agent repeats its last lines, from any time, within this time. */
   private static final Duration REPETITION = Duration.ofSeconds(1);
@@ -66,10 +76,49 @@ public final class NameConflict implements FollowListener, AutoCloseable {
   private boolean closed;
 
   @GuardedBy("this")
-  private final Map<Problem, Lines> conflicts = new LinkedHashMap<>();
+  private final Map<Conflict, Lines> conflicts = new LinkedHashMap<>();
 
-  /** When the first and the last line about a conflict came. */
-  private record Lines(long first, long last) {}
+  /** The machine at the address {@code theirs} claims the name of the one at {@code mine}. */
+  private record Conflict(String name, String mine, String theirs) {
+    Problem problem() {
+      return Problem.critical(Kind.NODE, "two machines have the name " + name)
+          .because(
+              "Serf runs at %s and at %s, where it ends again and again".formatted(mine, theirs))
+          .fix(
+              "give one of them another name: node_name in the configuration of Serf, or else its host name");
+    }
+
+    /** Returns whether this is one of the two machines, with another name. */
+    boolean isEndedBy(Node node) {
+      InetAddress addr = node.addr();
+      if (addr == null || node.status() != MemberStatus.ALIVE) {
+        return false;
+      }
+      // Serf writes no brackets around an IPv6 address here.
+      String place = Addresses.text(addr) + ":" + node.member().port();
+      return (place.equals(theirs) || place.equals(mine))
+          && !SafeText.escape(node.name()).equals(name);
+    }
+  }
+
+  /** When the first and the last line about a conflict came, and the longest pause between two. */
+  private record Lines(long first, long last, long pause) {
+    Lines then(Lines next) {
+      return new Lines(first, next.last, Math.max(pause, next.last - last));
+    }
+
+    boolean isLasting() {
+      return last - first >= PATIENCE.toNanos();
+    }
+
+    /**
+     * Returns whether two attempts are missing; the first lines do not tell how often they come.
+     */
+    boolean isOver(long now) {
+      return now - last >= LASTING.toNanos()
+          || (isLasting() && now - last >= 2 * pause + DELAY.toNanos());
+    }
+  }
 
   /** Creates one for an agent that has not answered yet. */
   public NameConflict(SerfClient client, LongSupplier nanoTime) {
@@ -93,6 +142,13 @@ public final class NameConflict implements FollowListener, AutoCloseable {
     if (wasReachable && !isWithin(NEW, reachedAt)) {
       reason = "";
     }
+  }
+
+  @Override
+  public synchronized void passed(PassResult result) {
+    conflicts
+        .keySet()
+        .removeIf(one -> result.snapshot().catalog().nodes().stream().anyMatch(one::isEndedBy));
   }
 
   private boolean isWithin(Duration time, long since) {
@@ -126,7 +182,7 @@ public final class NameConflict implements FollowListener, AutoCloseable {
                 "the machine at %s has the node name %s, too, so the Serf agent of this one (%s) ends; give this machine another name: node_name in the configuration of Serf, or else its host name. If it has only got a new address, Serf can join in a minute"
                     .formatted(theirs, name, mine);
           } else if (!isWithin(REPETITION, connectedAt) && !line.text().contains(DEAD)) {
-            add(name, mine, theirs);
+            add(new Conflict(name, mine, theirs));
           }
         }
       }
@@ -135,17 +191,11 @@ public final class NameConflict implements FollowListener, AutoCloseable {
     }
   }
 
-  private synchronized void add(String name, String mine, String theirs) {
-    Problem problem =
-        Problem.critical(Kind.NODE, "two machines have the name " + name)
-            .because(
-                "Serf runs at %s and at %s, where it ends again and again".formatted(mine, theirs))
-            .fix(
-                "give one of them another name: node_name in the configuration of Serf, or else its host name");
+  private synchronized void add(Conflict conflict) {
     forgetOld();
-    if (conflicts.size() < MAX_NAMES || conflicts.containsKey(problem)) {
+    if (conflicts.size() < MAX_NAMES || conflicts.containsKey(conflict)) {
       long now = nanoTime.getAsLong();
-      conflicts.merge(problem, new Lines(now, now), (old, next) -> new Lines(old.first, now));
+      conflicts.merge(conflict, new Lines(now, now, 0), Lines::then);
     }
   }
 
@@ -158,14 +208,15 @@ public final class NameConflict implements FollowListener, AutoCloseable {
   public synchronized List<Problem> problems() {
     forgetOld();
     return conflicts.entrySet().stream()
-        .filter(one -> one.getValue().last - one.getValue().first >= PATIENCE.toNanos())
-        .map(Map.Entry::getKey)
+        .filter(one -> one.getValue().isLasting())
+        .map(one -> one.getKey().problem())
         .toList();
   }
 
   @GuardedBy("this")
   private void forgetOld() {
-    conflicts.values().removeIf(lines -> !isWithin(LASTING, lines.last));
+    long now = nanoTime.getAsLong();
+    conflicts.values().removeIf(lines -> lines.isOver(now));
   }
 
   /** Ends the reader. */

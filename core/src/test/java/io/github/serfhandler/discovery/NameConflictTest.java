@@ -3,14 +3,24 @@ package io.github.serfhandler.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Fixtures;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeStream;
 import io.github.serfhandler.testkit.Records;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class NameConflictTest {
   private static final SerfConnectionException LOST =
@@ -39,8 +49,9 @@ class NameConflictTest {
   }
 
   /** The log of the other machine says it as well, but nobody looks there. */
-  @Test
-  void namesMachinesThatOthersHaveCloned() {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void namesMachinesThatOthersHaveClonedUntilTheyAreRenamedOrOff(boolean isRenamed) {
     AtomicLong now = new AtomicLong();
     try (FakeAgent agent = FakeAgent.start();
         SerfClient client =
@@ -69,9 +80,23 @@ class NameConflictTest {
                 assertThat(problem.text()).isEqualTo("two machines have the name web1");
                 assertThat(problem.reason()).contains("10.0.0.9:7946", "10.0.0.2:7946");
               });
-      now.addAndGet(61_000_000_000L);
+      conflict.passed(pass("web1", "10.0.0.9"));
+      conflict.passed(pass("web4", "10.0.0.4"));
+      now.addAndGet(30_000_000_000L);
+      assertThat(conflict.problems()).hasSize(1);
+      if (isRenamed) {
+        conflict.passed(pass("web4", "10.0.0.2"));
+      } else {
+        now.addAndGet(5_000_000_000L); // Two attempts are missing.
+      }
       assertThat(conflict.problems()).isEmpty();
     }
+  }
+
+  private static PassResult pass(String node, String address) {
+    Catalog catalog = Catalog.of(List.of(Fixtures.member(node, address, MemberStatus.ALIVE)));
+    Snapshot snapshot = new Snapshot("fake", catalog, View.EMPTY, Map.of());
+    return new PassResult(snapshot, List.of(), List.of(), List.of(), List.of(), Optional.empty());
   }
 
   private static String line(String node) {
