@@ -259,6 +259,9 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
       for (SourceEntry entry : entries) {
         if (entry.isDeletion() || snapshot.hasRoom(entry.key())) {
           last.put(entry.key(), entry);
+          if (!entry.isDeletion()) {
+            log.resolved(SourceLog.EMPTY); // A store that reports its changes is seldom listed.
+          }
         } else if (log.problem(
             "limit",
             "the store has more than %d keys, the maximum for the memory of this process; new ones are left out. Follow fewer keys, or give it more memory (SERF_HANDLER_HEAP)"

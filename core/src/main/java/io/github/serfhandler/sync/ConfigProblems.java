@@ -230,8 +230,8 @@ final class ConfigProblems {
     return one == null || !one.isFinal()
         ? ""
         : keys.size() > 1
-            ? "this node rejects them: "
-            : "this node rejects version " + one.number() + ": ";
+            ? "they are rejected there: "
+            : "version " + one.number() + " is rejected there: ";
   }
 
   /**
@@ -280,7 +280,9 @@ final class ConfigProblems {
             hasOld ? "is out of date" : "is missing",
             hasOld ? "are out of date" : "are missing",
             missing.reason(),
-            ""),
+            missing.isFinal()
+                ? "publish a value that it accepts, or correct it there; see all nodes: serf-handler config status "
+                : ""),
         faults);
   }
 

@@ -190,6 +190,7 @@ final class ParsedTemplate {
       text = functions.withoutValues(text, source);
     }
     if (root instanceof AttributeNotFoundException) {
+      text = text.replaceFirst(" of \\[[\\w.$]+] does", " does"); // Not the class in Java.
       text += "; correct the name, or append | default(\"\") if the value is optional";
     } else if (!(root instanceof RenderException || root instanceof StoreException)) {
       text += "; correct the template";

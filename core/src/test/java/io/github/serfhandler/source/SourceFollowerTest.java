@@ -1089,6 +1089,8 @@ class SourceFollowerTest {
       assertThat(node.follower.problems())
           .singleElement()
           .hasToString("memory has no configuration: " + Sources.KEY_RULE);
+      node.report(store.put("shop/db", "{}"));
+      assertThat(node.follower.problems()).isEmpty();
     }
   }
 }

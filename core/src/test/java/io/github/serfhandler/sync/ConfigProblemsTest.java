@@ -102,6 +102,20 @@ class ConfigProblemsTest {
     assertThat(all()).isEmpty();
   }
 
+  @Test
+  void namesWhyAValueIsRejectedAndWhatToDo() throws Exception {
+    node.store(PeerNode.update("db", 1, 1));
+    Replica replica =
+        new Replica(node.replica.store(), Trust.EVERYONE, update -> Optional.of("/ needs host"));
+    problems = new ConfigProblems(replica, node.index, () -> now);
+    assertThatThrownBy(() -> replica.apply(PeerNode.update("db", 2, 1), "event"))
+        .isInstanceOf(RejectedException.class);
+    assertThat(all())
+        .containsExactly(
+            "shop/db is out of date: version 2 is rejected there: / needs host; publish a value that"
+                + " it accepts, or correct it there; see all nodes: serf-handler config status shop db");
+  }
+
   /** Others repeat it as long as this node does not have it. */
   @Test
   void namesAVersionThatIsNotTrustedWhileItComes() throws Exception {

@@ -63,16 +63,14 @@ class TemplateErrorsTest {
       delimiter = '§',
       value = {
         "{{ prodcut }}§Root attribute [prodcut]",
-        "{{ template.prodcut }}§Attribute [prodcut] of [%s.PebbleTemplateImpl]",
-        "{% if tags(self).rack == 1 %}{% endif %}§Attribute [rack] of"
-            + " [java.util.Collections$UnmodifiableMap]",
+        "{{ template.prodcut }}§Attribute [prodcut]",
+        "{% if tags(self).rack == 1 %}{% endif %}§Attribute [rack]",
       })
   void suggestsADefaultForAMissingValue(String template, String cause) throws IOException {
-    String type = "io.pebbletemplates.pebble.template";
     fails(
         renderer(template),
         "line 1: "
-            + cause.replace("%s", type)
+            + cause
             + " does not exist or can not be accessed; correct the name, or append | default(\"\")"
             + " if the value is optional");
   }

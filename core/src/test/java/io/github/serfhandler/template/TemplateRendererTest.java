@@ -88,7 +88,7 @@ class TemplateRendererTest {
         "{{ c[c.url | split('@') | first] }} => Attribute [***",
         "{{ c.url | date('yyyy') }} => Unparseable date:",
         "{% include c.url %} => there is no file",
-        "{{ c.nmae }} => Attribute [nmae] of [java.util.LinkedHashMap] does not exist",
+        "{{ c.nmae }} => Attribute [nmae] does not exist",
       })
   void errorsShowNoConfiguration(String use, String message) throws IOException {
     Path file = folder.resolve("conf/shop/db.json");
