@@ -15,13 +15,16 @@ import io.github.serfhandler.files.FilePreview;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.http.TlsFiles;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.source.ValueFormat;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** What {@code agent --check} says of settings that are valid. Writes and runs nothing. */
@@ -34,9 +37,27 @@ final class SettingsCheck {
     found.addAll(settings.misspeltVariables());
     found.addAll(SettingsReview.unusableAddresses(settings));
     found.addAll(unusableDirectory(settings));
+    found.addAll(expiredCertificates(settings, Instant.now()));
     found.addAll(missingOwners(files));
     found.addAll(MissingPrograms.of(settings, System.getenv()));
     found.addAll(unknownNames(settings, files));
+    return found;
+  }
+
+  /** Returns the certificates that the other side rejects. A reload must still be possible. */
+  static List<String> expiredCertificates(Settings settings, Instant now) {
+    List<String> found = new ArrayList<>();
+    for (Setting<Path> setting :
+        List.of(SettingsTable.API_CERT_FILE, SettingsTable.ETCD_CERT_FILE)) {
+      Optional<Path> file = settings.get(setting);
+      file.flatMap(TlsFiles::end)
+          .filter(now::isAfter)
+          .ifPresent(
+              end ->
+                  found.add(
+                      "%s: %s: the certificate in %s has expired at %s, so connections fail; renew it"
+                          .formatted(settings.origin(setting), setting, file.orElseThrow(), end)));
+    }
     return found;
   }
 

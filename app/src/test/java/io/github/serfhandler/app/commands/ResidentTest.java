@@ -12,10 +12,13 @@ import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.SourceFeed;
 import io.github.serfhandler.source.SourceListing;
+import io.github.serfhandler.testkit.Certificates;
 import io.github.serfhandler.testkit.FakeAgent;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -77,6 +80,25 @@ class ResidentTest {
         .contains("warning: " + first + " is not read: of several --config");
     check[3] = "--dns-ttl=2s";
     assertThat(Run.of(check).err()).contains("warning: --dns-ttl: dns.ttl: without effect");
+  }
+
+  @Test
+  void warnsOfCertificatesThatHaveExpired(@TempDir Path folder) {
+    Certificates made =
+        Certificates.make(folder, "127.0.0.1", "ec", "-pkeyopt", "ec_paramgen_curve:P-256");
+    Settings settings =
+        SettingsLoader.load(
+            Map.of(),
+            Map.of(
+                "--api-listen", "127.0.0.1:8500",
+                "--api-cert-file", made.serverCertificate().toString(),
+                "--api-key-file", made.serverKey().toString()));
+    Instant now = Instant.now();
+    assertThat(SettingsCheck.expiredCertificates(settings, now)).isEmpty();
+    assertThat(SettingsCheck.expiredCertificates(settings, now.plus(Duration.ofDays(2))))
+        .singleElement()
+        .asString()
+        .contains("api.cert_file", "server.pem has expired at ", "renew it");
   }
 
   /** Then a reload would not take them either. */
