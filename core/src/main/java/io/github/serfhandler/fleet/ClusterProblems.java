@@ -14,7 +14,6 @@ import io.github.serfhandler.util.Names;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +29,8 @@ import java.util.stream.Collectors;
  * keeps. Confined to one call of {@link #of}.
  *
  * <p>A node that sees no other has this one problem: whatever else it sees follows from that. A
- * drained instance is no problem while others are in service.
+ * drained instance is no problem while others are in service, and the reboot of its node only a
+ * note.
  */
 public final class ClusterProblems {
   /** The text of the problem of a node that is alone although it knows others. */
@@ -114,9 +114,6 @@ public final class ClusterProblems {
   private final List<Problem> problems = new ArrayList<>();
   private final Set<String> failed = new TreeSet<>();
 
-  /** How many alive nodes have their Serf agents at an address. */
-  private final Map<String, Integer> places = new HashMap<>();
-
   /** The number of other alive nodes. */
   private int alive;
 
@@ -138,16 +135,12 @@ public final class ClusterProblems {
   }
 
   private void addAll() {
-    for (Node node : snapshot.catalog().nodes()) {
-      if (node.status() == MemberStatus.ALIVE && node.addr() != null) {
-        places.merge(KnownNodes.addressOf(node), 1, Integer::sum);
-      }
-    }
+    Set<String> renamed = AbsentNodes.renamed(snapshot.catalog());
     for (Node node : snapshot.catalog().nodes()) {
       // Serf can take this node itself for one that leaves.
       boolean isSelf = node.name().equals(snapshot.self());
       alive += node.status() == MemberStatus.ALIVE && !isSelf ? 1 : 0;
-      if (hasFailed(node)) {
+      if (node.status() == MemberStatus.FAILED && !renamed.contains(node.name())) {
         failed.add(node.name());
       }
     }
@@ -157,15 +150,6 @@ public final class ClusterProblems {
       addGuard();
     }
     addTags();
-  }
-
-  /**
-   * Returns whether a node has failed, and not only got another name. An address that several nodes
-   * have, behind a common one, tells nothing.
-   */
-  private boolean hasFailed(Node node) {
-    return node.status() == MemberStatus.FAILED
-        && places.getOrDefault(KnownNodes.addressOf(node), 0) != 1;
   }
 
   private boolean addAlone() {
@@ -208,26 +192,28 @@ public final class ClusterProblems {
   private void addServices() {
     Map<Set<String>, List<String>> lost = new LinkedHashMap<>(); // By the nodes that had them.
     List<String> reduced = new ArrayList<>();
+    Map<String, InUse> inUse = InUse.of(snapshot.catalog());
     List<Problem> drained = new ArrayList<>();
     List<Problem> out = new ArrayList<>();
     List<Problem> broken = new ArrayList<>();
     services()
         .forEach(
             (name, service) -> {
+              String count = String.valueOf(inUse.get(name));
               if (service.inService == 0 && service.reasons.isEmpty()) {
                 lost.computeIfAbsent(service.failed, nodes -> new ArrayList<>()).add(name);
               } else if (service.inService == 0) {
-                (service.isInUse() ? drained : out).add(out(name, service));
+                (service.isInUse() ? drained : out).add(out(name, service, count));
               } else if (!service.broken.isEmpty()) {
                 broken.add(
                     Problem.warning(Kind.SERVICE, name + " is out of service")
-                        .because(service.reason(service.broken))
+                        .because(service.reason(service.broken) + "; " + count)
                         .fix("see each step: serf-handler why " + name)
                         .naming(name)
                         .on(service.broken));
               }
               if (service.inService > 0 && !service.failed.isEmpty()) {
-                reduced.add(name);
+                reduced.add(name + " has " + count);
               }
             });
     addShort(out, names -> Problem.critical(Kind.SERVICE, outText(names)));
@@ -245,15 +231,15 @@ public final class ClusterProblems {
                   .naming(names.size() == 1 ? names.get(0) : "")
                   .on(nodes));
         });
+    Set<String> rebooting = AbsentNodes.drained(snapshot.catalog(), others);
+    others.removeAll(rebooting);
+    problems.addAll(AbsentNodes.note(rebooting));
     if (!others.isEmpty()) {
       Problem failure =
           isMajority() ? Problem.critical(Kind.NODE, FAILED) : Problem.warning(Kind.NODE, FAILED);
       problems.add(
           failure
-              .because(
-                  reduced.isEmpty()
-                      ? "no service is affected"
-                      : "fewer instances of " + Names.of(reduced))
+              .because(reduced.isEmpty() ? "no service is affected" : Names.of(reduced))
               .fix(remedy(others))
               .on(others));
     }
@@ -286,7 +272,7 @@ public final class ClusterProblems {
   private Map<String, Service> services() {
     Map<String, Service> services = new TreeMap<>();
     for (Node node : snapshot.catalog().nodes()) {
-      if (node.status() != MemberStatus.ALIVE && !hasFailed(node)) {
+      if (node.status() != MemberStatus.ALIVE && !failed.contains(node.name())) {
         continue;
       }
       for (ServiceRegistration one : node.services()) {
@@ -306,10 +292,11 @@ public final class ClusterProblems {
   }
 
   /** Returns the problem of a service that no alive node has in service. */
-  private static Problem out(String name, Service service) {
+  private static Problem out(String name, Service service, String count) {
     Set<String> nodes = new TreeSet<>(service.failed);
     nodes.addAll(service.reasons.keySet());
-    String reason = service.reason(service.reasons.keySet());
+    String reason = service.reason(service.reasons.keySet()) + "; " + count;
+    reason += service.isKept && !service.isInUse() ? " nevertheless" : "";
     Problem problem =
         service.isInUse()
             ? Problem.warning(Kind.SERVICE, drainedText(List.of(name)))

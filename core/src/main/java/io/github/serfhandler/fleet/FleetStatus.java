@@ -190,7 +190,7 @@ public record FleetStatus(
     different()
         .forEach(
             (product, nodes) -> {
-              nodes.removeIf(node -> tellsWhy(node, product));
+              nodes.removeIf(node -> tellsWhy(node, product) || !isAlive(node, snapshot));
               if (!nodes.isEmpty()) {
                 problems.add(
                     Problem.warning(Kind.CONFIG, "configuration of " + product + " is not in sync")
@@ -285,6 +285,15 @@ public record FleetStatus(
   private void addSilent(Snapshot snapshot, List<Problem> problems) {
     Set<String> silent = silent();
     silent.removeIf(name -> !isAlive(name, snapshot));
+    if (silent.isEmpty()) {
+      return;
+    }
+    silent.removeAll(AbsentNodes.justRenamed(snapshot.catalog(), silent));
+    // In a reboot, serf-handler ends before Serf, and starts after it.
+    Set<String> rebooting = AbsentNodes.drained(snapshot.catalog(), silent);
+    rebooting.remove(snapshot.self());
+    silent.removeAll(rebooting);
+    problems.addAll(AbsentNodes.note(rebooting));
     Set<String> unreachable = new TreeSet<>(silent);
     unreachable.removeIf(name -> ports.get(name) != Port.CLOSED);
     silent.removeAll(unreachable);
@@ -316,11 +325,16 @@ public record FleetStatus(
     return silent;
   }
 
-  /** Returns the problem of nodes where serf-handler has run and does not answer. */
+  /**
+   * Returns the problem of nodes where serf-handler has run and does not answer. Only they know
+   * why, and a restart does not mend a wrong key.
+   */
   public static Problem silent(Collection<String> nodes) {
     return Problem.critical(Kind.NODE, "serf-handler does not answer")
-        .because("nobody checks the services there, or updates files and configuration")
-        .fix("there: if it runs, restart it; if not, see why: systemctl status serf-handler")
+        .because(
+            "it has ended, hangs, or Serf rejects its key (rpc.auth); nobody checks the services"
+                + " there, or updates files and configuration")
+        .fix("start it if it was stopped; otherwise see why, there: systemctl status serf-handler")
         .on(nodes);
   }
 

@@ -28,7 +28,8 @@ import java.util.stream.Stream;
  * Serf. Immutable.
  *
  * @param version the version of its serf-handler
- * @param problems its own problems, the worst first, as many as have room; long reasons are cut
+ * @param problems its own problems, the worst first, as many as have room; reasons are cut if not
+ *     all have
  * @param others the number of its other problems
  * @param failed the members that have failed for it
  * @param keys its configuration by product; without the products that have no room
@@ -59,7 +60,7 @@ public record NodeStatus(
           "(?:serf-handler (?:status|why|checks|doctor|nodes|services|members|undrain|render --dry-run"
               + "|tags (?:remove|list)|config (?:status|restore|rollback))"
               + "|systemctl (?:status|start|restart|reload|reload-or-restart|enable --now)"
-              + " (?:serf-handler|serf)|serf tags -delete down)(?: [\\w./:=@%,+-]+)*");
+              + " (?:serf-handler|serf|haproxy)|serf tags -delete down)(?: [\\w./:=@%,+-]+)*");
 
   /** What no remedy needs, and a shell runs. */
   private static final Pattern SHELL = Pattern.compile("[|&$`<>]");
@@ -70,6 +71,10 @@ public record NodeStatus(
   private static final int MAX_FAILED_BYTES = 100;
   private static final int MAX_KEYS_BYTES = 300;
   private static final int MAX_ROLLOUTS_BYTES = 150;
+
+  /** The length of texts while all problems have room, and otherwise. */
+  private static final int WHOLE_TEXT = 600;
+
   private static final int MAX_TEXT = 150;
   private static final int MIN_TEXT = 40;
   private static final int STEP = 10;
@@ -128,8 +133,12 @@ public record NodeStatus(
       }
     }
     FailedMembers listed = FailedMembers.of(catalog, MAX_FAILED_BYTES);
-    FailedMembers failed =
-        new FailedMembers(listed.names(), listed.more() || known.hasForgottenFailures());
+    List<String> names = new ArrayList<>(listed.names());
+    if (!names.isEmpty()) {
+      names.removeAll(
+          AbsentNodes.renamed(catalog)); // The machine itself does not know its old name.
+    }
+    FailedMembers failed = new FailedMembers(names, listed.more() || known.hasForgottenFailures());
     List<RolloutProgress> first = new ArrayList<>();
     room = MAX_ROLLOUTS_BYTES;
     for (RolloutProgress rollout : rollouts) {
@@ -140,6 +149,12 @@ public record NodeStatus(
     }
     NodeStatus none =
         new NodeStatus(version, List.of(), problems.size(), failed, fitting, fleet, first);
+    for (int max = WHOLE_TEXT; max > MAX_TEXT; max -= MAX_TEXT) {
+      NodeStatus all = none.with(problems, max);
+      if (all.others == 0) {
+        return all;
+      }
+    }
     NodeStatus status = none;
     for (int max = MAX_TEXT; status.problems.isEmpty() && max >= MIN_TEXT; max -= STEP) {
       status = none.with(problems, max);
@@ -169,11 +184,22 @@ public record NodeStatus(
         problem.severity(),
         problem.kind(),
         SafeText.shorten(problem.text(), max),
-        SafeText.shorten(problem.reason(), max),
+        problem.remedy().isEmpty()
+            ? shortenBeforeRemedy(problem.reason(), max)
+            : SafeText.shorten(problem.reason(), max),
         problem.remedy().length() > max ? MORE : problem.remedy(),
         problem.about().length() > max ? "" : problem.about(),
         List.of(),
         problem.since());
+  }
+
+  /** Cuts the message of an error, which has its remedy after the last semicolon. */
+  private static String shortenBeforeRemedy(String reason, int max) {
+    int start = reason.lastIndexOf("; ");
+    int length = reason.length() - start;
+    return start < 0 || length > max / 2
+        ? SafeText.shorten(reason, max)
+        : SafeText.shorten(reason.substring(0, start), max - length) + reason.substring(start);
   }
 
   /** Returns the answer that {@link #parse} reads. */
@@ -218,7 +244,10 @@ public record NodeStatus(
     String severity = values.get(0).asText();
     String kind = values.get(1).asText();
     return new Problem(
-        severity.equals(Severity.WARNING.word()) ? Severity.WARNING : Severity.CRITICAL,
+        Stream.of(Severity.values())
+            .filter(one -> one.word().equals(severity))
+            .findFirst()
+            .orElse(Severity.CRITICAL),
         Stream.of(Kind.values())
             .filter(one -> one.word().equals(kind))
             .findFirst()

@@ -35,6 +35,7 @@ public final class OwnKeys implements Replica.Listener {
 
   private final Replica replica;
   private final LongSupplier nanoTime;
+  private final long started;
 
   /** The last changes, the newest last. */
   @GuardedBy("this")
@@ -51,6 +52,7 @@ public final class OwnKeys implements Replica.Listener {
   public OwnKeys(Replica replica, LongSupplier nanoTime) {
     this.replica = replica;
     this.nanoTime = nanoTime;
+    this.started = nanoTime.getAsLong();
   }
 
   @Override
@@ -72,11 +74,15 @@ public final class OwnKeys implements Replica.Listener {
   }
 
   /**
-   * Returns the keys by product; nothing while they cannot be read.
+   * Returns the keys by product; nothing while they cannot be read, and in the seconds after the
+   * start, when this node gets what it lacks.
    *
    * @param products those that this node subscribes to
    */
   synchronized Map<String, Keys> read(Set<String> products) {
+    if (nanoTime.getAsLong() - started < SPREAD_NANOS) {
+      return Map.of();
+    }
     forgetOld();
     Map<String, Integer> recent = new HashMap<>();
     changes.forEach(change -> recent.merge(change.product, 1, Integer::sum));

@@ -32,7 +32,11 @@ class ClusterProblemsTest {
 
   /** Returns the lines of the problems, with their severity. */
   private List<String> problems(Member... members) {
-    Snapshot snapshot = new Snapshot("web1", Catalog.of(List.of(members)), View.EMPTY, Map.of());
+    return problems(Catalog.of(List.of(members)));
+  }
+
+  private List<String> problems(Catalog catalog) {
+    Snapshot snapshot = new Snapshot("web1", catalog, View.EMPTY, Map.of());
     Evidence evidence = new Evidence(new DownReasons(reasons), known, isFailedForOthers);
     List<String> lines = new ArrayList<>();
     ClusterProblems.of(snapshot, evidence, NOW)
@@ -86,7 +90,7 @@ class ClusterProblemsTest {
         .containsExactly(
             "critical web2: no instance of shop/db is in service: its node failed; start its Serf"
                 + " agent again",
-            "warning web3: node failed: fewer instances of shop/web; start its Serf agent again");
+            "warning web3: node failed: shop/web has 1 of 3 in use; start its Serf agent again");
     isFailedForOthers = Map.of("web2", true, "web3", false);
     assertThat(problems(members))
         .first()
@@ -108,6 +112,32 @@ class ClusterProblemsTest {
     };
     assertThat(problems(members)).isEmpty();
     assertThat(problems(members[0], members[1])).hasSize(1);
+  }
+
+  @Test
+  void aRebootAfterADrainIsOnlyANote() {
+    Catalog members =
+        Catalog.of(
+            List.of(
+                node(1, ALIVE, "svc=shop/web:80"),
+                node(2, FAILED, "svc=shop/web:80", "down=shop/web:80"),
+                node(3, ALIVE)));
+    assertThat(problems(withReason(members, "drained since noon")))
+        .singleElement()
+        .asString()
+        .startsWith("note web2: away after a drain");
+    assertThat(problems(withReason(members, "check failed at noon")))
+        .singleElement()
+        .asString()
+        .startsWith("warning web2: node failed");
+  }
+
+  /** Returns a catalog whose instances say why they are down, as their records do. */
+  static Catalog withReason(Catalog members, String reason) {
+    return members.with(
+        members.nodes().stream()
+            .map(node -> node.with(one -> one.down() ? one.withReason(reason) : one))
+            .toList());
   }
 
   @Test
@@ -144,7 +174,7 @@ class ClusterProblemsTest {
     assertThat(problems(web2))
         .containsExactly(
             "critical web2: no instance of shop/a, shop/b, shop/c and 2 more is in service: shop/a:"
-                + " check failed at noon: shop/a:1; see each step: serf-handler why shop/a");
+                + " check failed at noon: shop/a:1; 0 of 1 in use; see each step: serf-handler why shop/a");
     assertThat(problems(node(1, ALIVE, "svc=" + services), web2))
         .singleElement()
         .asString()
@@ -161,17 +191,17 @@ class ClusterProblemsTest {
     assertThat(problems(web2))
         .containsExactly(
             "critical web2: no instance of shop/web is in service: a check fails, or it is drained;"
-                + " see each step: serf-handler why shop/web");
+                + " 0 of 1 in use; see each step: serf-handler why shop/web");
     reasons = Map.of("web2", Map.of("shop/web:80", "drained since yesterday"));
     assertThat(problems(web1, web2)).isEmpty();
     assertThat(problems(web2))
         .containsExactly(
             "critical web2: no instance of shop/web is in service: drained since yesterday;"
-                + " bring it back there: serf-handler undrain shop/web");
+                + " 0 of 1 in use; bring it back there: serf-handler undrain shop/web");
     reasons = Map.of("web2", Map.of("shop/web:80", "check failed at noon: HTTP 500"));
     assertThat(problems(web1, web2))
         .containsExactly(
-            "warning web2: shop/web is out of service: check failed at noon: HTTP 500; see each"
+            "warning web2: shop/web is out of service: check failed at noon: HTTP 500; 1 of 2 in use; see each"
                 + " step: serf-handler why shop/web");
   }
 
@@ -185,7 +215,7 @@ class ClusterProblemsTest {
     assertThat(problems(web1, web2))
         .containsExactly(
             "warning web1, web2: all instances of shop/web are drained, so they stay in use: web1:"
-                + " drained since yesterday; web2: drained since yesterday; bring it back there:"
+                + " drained since yesterday; web2: drained since yesterday; 2 of 2 in use; bring it back there:"
                 + " serf-handler undrain shop/web");
     assertThat(problems(web1, node(2, FAILED, "svc=shop/web:80"), node(3, ALIVE)))
         .first()

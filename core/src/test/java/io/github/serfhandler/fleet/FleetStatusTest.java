@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RolloutProgress;
@@ -32,7 +33,7 @@ class FleetStatusTest {
           member("web2", MemberStatus.ALIVE),
           member("web3", MemberStatus.ALIVE));
 
-  private static Snapshot snapshot(io.github.serfhandler.client.Member... members) {
+  private static Snapshot snapshot(Member... members) {
     return new Snapshot("web1", Catalog.of(List.of(members)), View.EMPTY, Map.of());
   }
 
@@ -57,6 +58,32 @@ class FleetStatusTest {
     assertThat(status().problems(snapshot)).isEmpty(); // There is only Serf.
     snapshot = snapshot(member("web1", MemberStatus.ALIVE), member("web3", MemberStatus.FAILED));
     assertThat(status("web2", "web3").problems(snapshot)).isEmpty();
+  }
+
+  /** Only that node knows whether Serf rejects its key. */
+  @Test
+  void advisesNoRestartOfASilentNode() {
+    assertThat(status("web2").problems(snapshot))
+        .singleElement()
+        .asString()
+        .contains("Serf rejects its key (rpc.auth)", "otherwise see why, there: ")
+        .doesNotContain("restart");
+  }
+
+  @Test
+  void missesNoNodeThatWasJustRenamedOrDrained() {
+    Member self = member("web1", MemberStatus.ALIVE);
+    Member before = member("old", "10.0.0.2", MemberStatus.ALIVE);
+    snapshot = snapshot(self, before, member("new", "10.0.0.2", MemberStatus.ALIVE));
+    assertThat(status("old").problems(snapshot)).isEmpty();
+    assertThat(status("old", "new").problems(snapshot)).hasSize(1);
+    Member down = member("web2", "10.0.0.2", MemberStatus.ALIVE, "svc=a/b:1", "down=a/b:1");
+    for (String reason : List.of("drained since noon", "check failed at noon")) {
+      Catalog catalog = ClusterProblemsTest.withReason(Catalog.of(List.of(self, down)), reason);
+      assertThat(status("web2").problems(new Snapshot("web1", catalog, View.EMPTY, Map.of())))
+          .extracting(Problem::isNote)
+          .containsExactly(reason.startsWith("drained"));
+    }
   }
 
   @Test

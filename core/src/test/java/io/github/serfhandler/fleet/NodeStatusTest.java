@@ -111,9 +111,39 @@ class NodeStatusTest {
         .matches(".*(of|the|file)\\.\\.\\.");
   }
 
+  /** The message of an error ends with its remedy. */
+  @Test
+  void cutsAReasonOnlyIfItMustAndKeepsItsEnd() {
+    String reason = "cannot render " + "/long".repeat(60) + ": line 3; correct the template";
+    Problem problem = Problem.critical(Kind.FILE, "a.cfg is out of date").because(reason);
+    assertThat(told(List.of(problem))).containsExactly(problem);
+    assertThat(told(Collections.nCopies(9, problem)).get(0).reason())
+        .startsWith("cannot render /long")
+        .endsWith("...; correct the template");
+  }
+
+  private static List<Problem> told(List<Problem> problems) {
+    return NodeStatus.of("1", problems, Catalog.EMPTY, KnownNodes.NONE, Map.of(), "", List.of())
+        .problems();
+  }
+
+  /** The machine has restarted Serf, and would take its former name for a node that it has lost. */
+  @Test
+  void listsNoRenamedNodeAsFailed() {
+    Catalog catalog =
+        Catalog.of(
+            List.of(
+                member("new", "10.0.0.2", MemberStatus.ALIVE),
+                member("old", "10.0.0.2", MemberStatus.FAILED),
+                member("db1", "10.0.0.3", MemberStatus.FAILED)));
+    NodeStatus status =
+        NodeStatus.of("1", List.of(), catalog, KnownNodes.NONE, Map.of(), "", List.of());
+    assertThat(status.failed().names()).containsExactly("db1");
+  }
+
   @Test
   void keepsCommandsWholeOrLeavesThemOut() {
-    Problem problem = FILE.fix("run: serf-handler config restore " + "x".repeat(200));
+    Problem problem = FILE.fix("run: serf-handler config restore " + "x".repeat(700));
     NodeStatus status =
         NodeStatus.of(
             "1.0", List.of(FILE, problem), Catalog.EMPTY, KnownNodes.NONE, Map.of(), "", List.of());
@@ -129,6 +159,7 @@ class NodeStatusTest {
         "undo it: serf-handler config restore shop db | true",
         "then: systemctl restart serf-handler | true",
         "see each step: serf-handler why shop/web | true",
+        "start it: systemctl start haproxy | true",
         "correct the template | true",
         "undo it: serf-handler config restore shop db; touch /tmp/x | false",
         "serf-handler config delete shop db | false",

@@ -19,6 +19,7 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.discovery.GuardStateFile;
+import io.github.serfhandler.fleet.InUse;
 import io.github.serfhandler.fleet.ReasonQueries;
 import io.github.serfhandler.health.DownReasons;
 import io.github.serfhandler.json.JsonArray;
@@ -92,7 +93,7 @@ final class CatalogCommands {
                 !subscription.sees(row.product(), row.service())
                     || !(List.of(HELD, MemberStatus.ALIVE.word()).contains(row.status())
                         || (row.status().equals(DOWN)
-                            && WhyInstance.staysInUse(row.instance().source(), catalog))));
+                            && InUse.staysInUse(row.instance().source(), catalog))));
         unknownProducts(settings, catalog).forEach(invocation::note);
       }
       invocation
@@ -109,8 +110,31 @@ final class CatalogCommands {
                 }
               });
       table(rows, catalog, reasons(rows, client), isJson).print(invocation);
+      if (!isJson && !isView) {
+        invocation.out().flush();
+        counts(rows, catalog).forEach(invocation::note); // Scripts read the table.
+      }
     }
     return ExitStatus.DONE;
+  }
+
+  /** Returns a line for each service of these rows that has instances out of use. */
+  static List<String> counts(List<Row> rows, Catalog catalog) {
+    Map<String, Integer> held = new HashMap<>();
+    for (Row row : rows) {
+      held.merge(
+          row.product() + "/" + row.service(), row.status().equals(HELD) ? 1 : 0, Integer::sum);
+    }
+    List<String> lines = new ArrayList<>();
+    InUse.of(catalog)
+        .forEach(
+            (name, count) -> {
+              Integer kept = held.get(name);
+              if (kept != null && count.used() < count.all()) {
+                lines.add(name + ": " + count + (kept == 0 ? "" : ", and " + kept + " held"));
+              }
+            });
+    return lines;
   }
 
   /** Returns one line for each product of the flags that the cluster does not have. */
@@ -205,7 +229,7 @@ final class CatalogCommands {
                           "no answer from "
                               + instance.node()
                               + "; see \"serf-handler checks\" there")
-                  + (WhyInstance.staysInUse(instance.source(), catalog) ? WhyInstance.STAYS : "")
+                  + (InUse.staysInUse(instance.source(), catalog) ? WhyInstance.STAYS : "")
               : null;
       JsonObject labels = instance.source().metadata().content();
       @Nullable Object[] cells = {

@@ -25,7 +25,10 @@ import io.github.serfhandler.config.ConfigRenderer;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.fleet.InUse;
+import io.github.serfhandler.fleet.KnownNodes;
 import io.github.serfhandler.fleet.ReasonQueries;
+import io.github.serfhandler.health.DownReasons;
 import io.github.serfhandler.health.ServiceTags;
 import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
@@ -34,6 +37,7 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -43,6 +47,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -134,14 +139,13 @@ final class WhyCommand {
     } catch (IllegalArgumentException e) {
       throw new UsageException(String.valueOf(e.getMessage()));
     }
+    Predicate<Node> counts = InUse.counted(snapshot.catalog());
     List<Announced> found = new ArrayList<>();
     for (Node one : snapshot.nodes()) {
       for (ServiceRegistration other : one.services()) {
         if (other.product().equals(wanted.product())
             && other.service().equals(wanted.service())
-            && (node.isPresent()
-                ? node.get().equals(one.name())
-                : one.status() != MemberStatus.LEFT)
+            && (node.isPresent() ? node.get().equals(one.name()) : counts.test(one))
             && (wanted.port() == 0 || wanted.port() == other.port())) {
           found.add(new Announced(one, other));
         }
@@ -168,11 +172,16 @@ final class WhyCommand {
   private Knowledge knowledge(ServiceRegistration service, List<Announced> found)
       throws InterruptedException {
     List<Instance> instances = found.stream().map(one -> one.node.instance(one.service)).toList();
-    Set<String> down =
+    KnownNodes known = ClusterReport.knownNodes(settings);
+    Set<String> asked =
         found.stream()
-            .filter(one -> one.service.down() && one.node.status() == MemberStatus.ALIVE)
+            .filter(one -> one.node.status() == MemberStatus.ALIVE)
+            .filter(one -> one.service.down() || known.hasHandler(one.node.name()))
             .map(one -> one.node.name())
             .collect(Collectors.toSet());
+    DownReasons reasons = ReasonQueries.ask(client, asked);
+    Set<String> silent = new HashSet<>(asked);
+    silent.removeIf(name -> reasons.byNode().containsKey(name) || !known.hasHandler(name));
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     String agentFault =
         ChecksCommand.isRunning(confDir)
@@ -201,7 +210,8 @@ final class WhyCommand {
     boolean isTold = shown.stream().anyMatch(file -> file.unused().isPresent());
     return new Knowledge(
         snapshot,
-        ReasonQueries.ask(client, down),
+        reasons,
+        silent,
         shown,
         servers,
         isTold
@@ -252,8 +262,8 @@ final class WhyCommand {
       explain(instances.get(0).name(), instances);
       return isUsed ? ExitStatus.DONE : ExitStatus.FAILED;
     }
-    long used = instances.stream().filter(WhyInstance::isUsed).count();
-    print("%s: this node uses %d of %d instances".formatted(service, used, instances.size()));
+    int used = (int) instances.stream().filter(WhyInstance::isUsed).count();
+    print("%s: %s on this node".formatted(service, new InUse(used, instances.size())));
     Map<List<Step>, List<WhyInstance>> byFault = new LinkedHashMap<>();
     for (WhyInstance one : instances) {
       byFault.computeIfAbsent(one.faults(), same -> new ArrayList<>()).add(one);

@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.commands;
 
-import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.RetainedInstance;
@@ -8,6 +7,7 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.fleet.InUse;
 import io.github.serfhandler.health.DownReasons;
 import io.github.serfhandler.health.ServiceTags;
 import io.github.serfhandler.problem.Problem;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param name the service and its node: {@code shop/web:8080 on web3}
  */
 record WhyInstance(String name, List<Step> steps) {
-  /** What follows the reason of an instance that {@link #staysInUse}. */
+  /** What follows the reason of an instance that {@link InUse#staysInUse}. */
   static final String STAYS = "; it stays in use, as all others are out of service, too";
 
   private static final String HAPROXY = "HAProxy";
@@ -72,6 +72,7 @@ record WhyInstance(String name, List<Step> steps) {
    * What this node knows.
    *
    * @param reasons of the instances that are out of service
+   * @param silent the nodes where serf-handler has run, and does not answer
    * @param files those that show services
    * @param servers what answers questions about services, {@code DNS} and {@code HTTP API}
    * @param refusals why this node cannot connect to instances, where it has tried
@@ -80,6 +81,7 @@ record WhyInstance(String name, List<Step> steps) {
   record Knowledge(
       Snapshot snapshot,
       DownReasons reasons,
+      Set<String> silent,
       List<WhyFile> files,
       List<String> servers,
       Map<Instance, String> refusals,
@@ -152,7 +154,13 @@ record WhyInstance(String name, List<Step> steps) {
 
   private static Step ofService(
       Node node, ServiceRegistration service, Instance instance, Knowledge known) {
-    if (!service.down()) {
+    if (!service.down() && known.silent.contains(node.name())) {
+      return condition(
+          Result.WARN,
+          "service",
+          "nobody checks it: serf-handler does not answer on " + node.name(),
+          "see why, on " + node.name() + ": systemctl status serf-handler");
+    } else if (!service.down()) {
       return condition(Result.OK, "service", service + " is in service", "");
     }
     String reason =
@@ -160,17 +168,12 @@ record WhyInstance(String name, List<Step> steps) {
             .reasons
             .of(service.product(), service.service(), instance)
             .orElse("it is in the tag down of its node, where no serf-handler says why");
-    boolean isUsed = staysInUse(service, known.snapshot.catalog());
+    boolean isUsed = InUse.staysInUse(service, known.snapshot.catalog());
     return condition(
         isUsed ? Result.WARN : Result.FAIL,
         "service",
         reason + (isUsed ? STAYS : ""),
         remedy(node, service, reason));
-  }
-
-  /** Returns whether an instance that is out of service is used nevertheless, as all others are. */
-  static boolean staysInUse(ServiceRegistration service, Catalog catalog) {
-    return !service.starting() && catalog.isAllDown(service.product(), service.service());
   }
 
   private static String remedy(Node node, ServiceRegistration service, String reason) {

@@ -135,7 +135,9 @@ final class StatusChecks {
         (isOwn || problem.nodes().isEmpty() ? "" : Names.of(problem.nodes()) + ": ")
             + problem.text()
             + (problem.reason().isEmpty() ? "" : ": " + problem.reason());
-    if (isOwn && problem.severity() == Severity.CRITICAL) {
+    if (problem.isNote()) {
+      found.ok(problem.kind().word(), finding);
+    } else if (isOwn && problem.severity() == Severity.CRITICAL) {
       found.fail(problem.kind().word(), finding, problem.remedy());
     } else {
       found.warn(problem.kind().word(), finding, problem.remedy());

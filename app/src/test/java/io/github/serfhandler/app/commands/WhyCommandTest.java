@@ -94,7 +94,7 @@ class WhyCommandTest {
       assertThat(out("why web:80", 0))
           .isEqualTo(
               """
-              shop/web:80: this node uses 2 of 2 instances
+              shop/web:80: 2 of 2 in use on this node
 
               used: shop/web:80 on web1, shop/web:80 on web2
               """);
@@ -117,7 +117,7 @@ class WhyCommandTest {
             "Start it: systemctl start serf-handler\n");
     Files.delete(conf.resolve("web.conf"));
     assertThat(out("why shop/web", 1))
-        .startsWith("shop/web: this node uses 0 of 2 instances\n\nshop/web:80 on web1 ");
+        .startsWith("shop/web: 0 of 2 in use on this node\n\nshop/web:80 on web1 ");
   }
 
   @Test
@@ -130,6 +130,48 @@ class WhyCommandTest {
     assertThat(out("why shop/web bad", 1)).contains("bad does not announce it; invalid tag: ");
     assertThat(out("why shop/web web3", 1)).contains("no such node; did you mean web1?");
     assertThat(out("why shop/db", 1)).contains("gone has failed");
+  }
+
+  @Test
+  void tellsThatNobodyChecksAServiceWhereSerfHandlerHasEnded() throws IOException {
+    assertThat(run("members").status()).isZero();
+    answer("fake", "web1");
+    assertThat(out("why shop/web web2", 0))
+        .doesNotContain("nobody checks"); // Only Serf runs there.
+    Files.writeString(
+        conf.resolve(".serf-handler/nodes.json"),
+        """
+        {"self": "fake", "address": "", "nodes": {"web2": {"address": "127.0.0.3:7946",
+         "status": "alive", "listed": true, "since": 0, "handler": true}}}
+        """);
+    assertThat(out("why shop/web web2", 0))
+        .startsWith(
+            "shop/web:80 on web2 is used, but nobody checks it: serf-handler does not answer")
+        .endsWith("See why, on web2: systemctl status serf-handler\n");
+    answer("web2");
+    assertThat(out("why shop/web web2", 0)).doesNotContain("nobody checks");
+  }
+
+  @Test
+  void countsAsServicesDoesAndNoRenamedNode() {
+    FakeMember web =
+        FakeMember.named("web1").withAddr("127.0.0.2").withTag("svc", port("shop/web:80"));
+    agent.members(
+        FakeMember.named("fake").withTag("products", "shop"),
+        web,
+        FakeMember.named("old")
+            .withAddr("127.0.0.2")
+            .withTag("svc", "shop/web:1")
+            .withStatus("failed"),
+        FakeMember.named("web2")
+            .withAddr("127.0.0.3")
+            .withTag("svc", "shop/web:1")
+            .withStatus("failed"));
+    assertThat(run("members").status()).isZero();
+    assertThat(out("why shop/web", 1)).startsWith("shop/web: 1 of 2 in use on this node\n");
+    Run services = Run.of("services", "--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr());
+    assertThat(services.err()).isEqualTo("shop/web: 1 of 2 in use\n");
+    assertThat(services.out().lines()).hasSize(4);
   }
 
   @Test

@@ -73,7 +73,7 @@ class WhyInstanceTest {
     return WhyInstance.of(
         node,
         node.services().get(0),
-        new Knowledge(snapshot, reasons, List.of(files), servers, refusals, agentFault));
+        new Knowledge(snapshot, reasons, Set.of(), List.of(files), servers, refusals, agentFault));
   }
 
   private static Instance web1() {
