@@ -1,5 +1,7 @@
 package io.github.serfhandler.app.faults;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.system.ConfDir;
@@ -21,6 +23,8 @@ import java.util.function.Consumer;
 final class Host {
   private final String name;
   private String address;
+  private String nodeName;
+  private String serfSettings = "";
   private final Enclosure enclosure;
   private final Programs programs;
   private final Path folder;
@@ -36,6 +40,7 @@ final class Host {
    */
   Host(String name, String address, Enclosure enclosure, Programs programs, Path folder, Path jar) {
     this.name = name;
+    this.nodeName = name;
     this.address = address;
     this.enclosure = enclosure;
     this.programs = programs;
@@ -69,6 +74,7 @@ final class Host {
         "serf.json",
         """
         {
+          %s
           "node_name": "%s",
           "bind": "%s",
           "retry_join": ["10.99.0.1", "10.99.0.2"],
@@ -77,7 +83,14 @@ final class Host {
           "tags": {"products": "shop"}
         }
         """
-            .formatted(name, address));
+            .formatted(serfSettings, nodeName, address));
+  }
+
+  /** Writes other settings for the next start of Serf; each of {@code more} ends with a comma. */
+  void configureSerf(String node, String more) {
+    nodeName = node;
+    serfSettings = more;
+    writeSerf();
   }
 
   /** Adds a service; its log is {@code NAME.log}. */
@@ -97,6 +110,25 @@ final class Host {
     String ignored = run("ip addr flush dev eth0; ip addr add \"$1/24\" dev eth0", other);
     address = other;
     writeSerf();
+  }
+
+  /** Drops packets from other machines as a firewall does; selected as for {@code ip rule}. */
+  void drop(String packets) {
+    String ignored =
+        run(
+            """
+            if [ -n "$(ip rule list pref 0)" ]; then # The rule for its own addresses comes first.
+              ip rule add pref 100 lookup local
+              ip rule del pref 0
+            fi
+            ip rule add pref 10 iif eth0 $1 blackhole
+            """,
+            packets);
+  }
+
+  /** Undoes {@link #drop}. */
+  void dropNothing() {
+    String ignored = run("ip rule del pref 10");
   }
 
   String name() {
@@ -130,6 +162,11 @@ final class Host {
     return agent;
   }
 
+  /** Returns a text with the folder of the machine in place of {@code FOLDER}. */
+  String here(String text) {
+    return text.replace("FOLDER", folder.toString());
+  }
+
   /** Replaces a file in the folder of the machine. */
   void write(String file, String text) {
     try {
@@ -158,6 +195,33 @@ final class Host {
             args);
     Process ignored = program.process().onExit().orTimeout(3, TimeUnit.MINUTES).join();
     return program;
+  }
+
+  /** How a command has ended. Immutable. */
+  record Output(int status, String out, String err) {
+    void assertDone() {
+      assertThat(status).as(toString()).isZero();
+    }
+  }
+
+  /** Runs {@code serf-handler ARGS} as an operator types it. */
+  Output command(String... args) {
+    PackagedProgram program =
+        programs.start(
+            enclosure
+                .inside()
+                .andThen(
+                    child -> child.environment().put("SERF_HANDLER_CONFIG", settings().toString())),
+            args);
+    Process ignored = program.process().onExit().orTimeout(5, TimeUnit.MINUTES).join();
+    return new Output(program.status(), program.out(), program.err());
+  }
+
+  /** Adds a service that runs {@code serf-handler ARGS}. */
+  Unit commandUnit(String... args) {
+    List<String> command = Programs.command(args);
+    command.add("--config=" + settings());
+    return unit(args[0], "TERM", Optional.empty(), command.toArray(String[]::new));
   }
 
   /** Puts a value into the etcd of this machine, as soon as it answers. */

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A small fleet in normal operation: a load balancer with HAProxy, a machine with etcd, and three
@@ -40,6 +41,7 @@ final class RoutineFleet implements AutoCloseable {
   private final Host store;
   private final Unit haproxy;
   private final Unit etcd;
+  private @Nullable Host spare;
   private int changes;
 
   /** Starts all programs, and waits until HAProxy uses all web servers. */
@@ -60,8 +62,8 @@ final class RoutineFleet implements AutoCloseable {
     this.programs = programs;
     this.network = new HostNetwork("lan");
     install();
-    balancer = host("lb");
-    store = host("store");
+    balancer = host("lb1");
+    store = host("admin1");
     for (String name : List.of("web1", "web2", "web3")) {
       webs.add(new WebHost(host(name)));
     }
@@ -78,7 +80,7 @@ final class RoutineFleet implements AutoCloseable {
             balancer.folder() + "/haproxy.cfg",
             "-f",
             balancer.folder() + "/serf.cfg");
-    store.write("serf-handler.yml", STORE.replace("FOLDER", store.folder().toString()));
+    configureStore("");
     etcd =
         store.unit(
             "etcd",
@@ -90,7 +92,7 @@ final class RoutineFleet implements AutoCloseable {
             "--advertise-client-urls=http://" + store.address() + ":2379");
   }
 
-  private static final String HAPROXY =
+  static final String HAPROXY =
       """
       global
           stats timeout 30s
@@ -110,6 +112,7 @@ final class RoutineFleet implements AutoCloseable {
   private static final String BALANCER =
       """
       conf_dir: FOLDER/conf
+      api.listen: 127.0.0.1:8500
       files:
         render:
           - format: haproxy
@@ -126,18 +129,34 @@ final class RoutineFleet implements AutoCloseable {
   private static final String STORE =
       """
       conf_dir: FOLDER/conf
+      api.listen: 127.0.0.1:8500
       etcd:
         endpoints: ["http://127.0.0.1:2379"]
       """;
 
+  /** Writes the settings of the machine with etcd, with more lines. */
+  void configureStore(String more) {
+    store.write("serf-handler.yml", store.here(STORE) + more);
+  }
+
   private Host host(String name) {
+    Host host = machine(name);
+    hosts.add(host);
+    return host;
+  }
+
+  /** Returns a sixth machine in the network, on which nothing runs. */
+  Host spare() {
+    spare = spare == null ? machine("spare") : spare;
+    return spare;
+  }
+
+  private Host machine(String name) {
     try {
       Path folder = Files.createDirectory(temp.resolve(name));
       Enclosure enclosure = network.add("lan");
       String address = "10.99.0." + (hosts.size() + 1);
-      Host host = new Host(name, address, enclosure, programs, folder, installed());
-      hosts.add(host);
-      return host;
+      return new Host(name, address, enclosure, programs, folder, installed());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -193,12 +212,34 @@ final class RoutineFleet implements AutoCloseable {
             assertThat(balancer.folder().resolve("serf.cfg"))
                 .content()
                 .contains(webs.stream().map(web -> web.host().name() + ":8080 ").toList()));
-    haproxy.start();
-    haproxy.awaitLog("Loading success");
-    balancer.write("haproxy.pid", "" + haproxy.pid());
+    startHaproxy();
     try (Requests requests = requests()) {
       requests.awaitOnly(answers());
     }
+  }
+
+  void startHaproxy() {
+    haproxy.start();
+    haproxy.awaitLog("Loading success");
+    balancer.write("haproxy.pid", "" + haproxy.pid());
+  }
+
+  /**
+   * Reboots a machine as the documentation says.
+   *
+   * @param server its web server
+   * @param meanwhile runs when the others have noticed that it is away
+   */
+  void reboot(WebHost web, Unit server, Runnable meanwhile) {
+    Host host = web.host();
+    host.command("drain", "--wait").assertDone();
+    List.of(server, host.agent(), host.serf()).forEach(Unit::stop);
+    balancer.awaitMembers("alive", hosts.size() - 1);
+    meanwhile.run();
+    List.of(host.serf(), host.agent(), server).forEach(Unit::start);
+    host.agent().awaitLog("the agent at 127.0.0.1:7373 answers");
+    host.awaitMembers("alive", hosts.size());
+    host.command("undrain", "--wait").assertDone();
   }
 
   /** Starts clients of HAProxy. */
@@ -344,6 +385,9 @@ final class RoutineFleet implements AutoCloseable {
   @Override
   public void close() {
     hosts.forEach(Host::powerOff);
+    if (spare != null) {
+      spare.powerOff();
+    }
     network.close();
   }
 }

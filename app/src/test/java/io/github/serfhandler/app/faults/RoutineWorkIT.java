@@ -6,13 +6,20 @@ import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -413,8 +420,88 @@ class RoutineWorkIT {
         });
   }
 
+  /** {@code -Dfaults.minutes=60} sets its length. Each kind of work is done at least once. */
+  @Fault("deployments and restarts go on for minutes")
+  @Order(19)
+  @Timeout(value = 1, unit = TimeUnit.DAYS)
+  @EnabledIfSystemProperty(named = "faults", matches = "full")
+  void raisesNoAlarmDuringRoutineWork(Trial trial) {
+    Duration length = Duration.ofMinutes(Long.getLong("faults.minutes", 3));
+    Random random = trial.random();
+    List<Host> hosts = fleet.hosts();
+    fleet.store().put("/shop/flags", "{}"); // An empty store is a problem.
+    for (Host host : hosts) {
+      Waiting.until("the end of earlier faults", () -> assertThat(Views.status(host)).isEmpty());
+      Waiting.until("the same on the page", () -> assertThat(Views.page(host)).contains(List.of()));
+    }
+    int done = 0;
+    try (Requests clients = fleet.requests();
+        Alarms alarms = new Alarms(hosts, List.of(fleet.store()))) {
+      do {
+        List<Map.Entry<String, Runnable>> round = new ArrayList<>(routineWork(random).entrySet());
+        Collections.shuffle(round, random);
+        for (Map.Entry<String, Runnable> work : round) {
+          alarms.during(work.getKey());
+          work.getValue().run();
+          clients.awaitOnly(fleet.answers());
+          alarms.ask(hosts.get(random.nextInt(hosts.size())));
+          Moment.within(Duration.ofSeconds(15), random);
+          done++;
+        }
+      } while (clients.now().compareTo(length) < 0);
+      String result =
+          "%d deployments and restarts in %d minutes, %d requests"
+              .formatted(done, clients.now().toMinutes(), clients.count());
+      System.out.println(result + ", failed: " + clients.reasons());
+      alarms.assertNone();
+      clients.finish();
+      clients.assertNoneFailed();
+      trial.report("%s, none failed; no alarm in %d looks at all nodes", result, alarms.looks());
+    } catch (RuntimeException | AssertionError e) {
+      e.addSuppressed(new AssertionError(fleet.logs()));
+      throw e;
+    }
+  }
+
+  /** Returns each kind of work by its name, on machines that chance selects. */
+  private static Map<String, Runnable> routineWork(Random random) {
+    Host host = fleet.hosts().get(random.nextInt(fleet.hosts().size()));
+    WebHost web = fleet.webs().get(random.nextInt(fleet.webs().size()));
+    Map<String, Runnable> work = new LinkedHashMap<>();
+    work.put(
+        "a deployment",
+        () -> {
+          for (WebHost each : fleet.webs()) {
+            each.installNext("200");
+            each.restart().assertSucceeded();
+          }
+        });
+    work.put(
+        "a restart of serf-handler on " + host.name(),
+        () -> {
+          host.agent().restart();
+          host.agent().awaitLog("the agent at 127.0.0.1:7373 answers");
+        });
+    work.put(
+        "a restart of Serf on " + host.name(),
+        () -> {
+          host.serf().restart();
+          awaitAllAlive();
+        });
+    work.put("a restart of serf-handler on all nodes", RoutineWorkIT::restartAllSerfHandlers);
+    work.put(
+        "a reload of serf-handler on all nodes",
+        () -> fleet.hosts().forEach(each -> each.agent().signal("HUP")));
+    work.put("a reload of HAProxy", RoutineWorkIT::reloadHaproxy);
+    work.put(
+        "a new value in etcd",
+        () -> fleet.store().put("/shop/flags", "{\"n\": " + random.nextInt() + "}"));
+    work.put("a reboot of " + web.host().name(), () -> fleet.reboot(web, web.server(), () -> {}));
+    return work;
+  }
+
   private static void removeServicesFromSettings() {
-    fleet.webs().forEach(WebHost::configureWithoutServices);
+    fleet.webs().forEach(web -> web.configureWithoutServices(""));
     RoutineFleet.together(fleet.webs(), web -> web.host().agent().signal("HUP"));
   }
 

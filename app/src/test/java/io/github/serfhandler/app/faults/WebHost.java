@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -38,8 +39,7 @@ final class WebHost {
         uwsgi_temp_path FOLDER/temp;
         scgi_temp_path FOLDER/temp;
         server {
-          listen 8080;
-          listen 8081;
+          include FOLDER/listen.conf;
           location / { return 200 "ANSWER"; }
           location /health { return HEALTH "ok"; }
         }
@@ -52,18 +52,16 @@ final class WebHost {
 
   WebHost(Host host) {
     this.host = host;
-    server =
-        host.unit(
-            "web",
-            "QUIT",
-            Optional.empty(),
-            "nginx",
-            "-e",
-            "stderr",
-            "-c",
-            host.folder() + "/nginx.conf");
+    server = addServer(Optional.empty());
+    host.write("listen.conf", "listen %d;\nlisten %d;\n".formatted(PORT, OTHER_PORT));
     installNext("200");
     configure(PORT, "");
+  }
+
+  /** Adds a service for the web server, with {@code Restart=always} if there is a pause. */
+  Unit addServer(Optional<Duration> restartPause) {
+    return host.unit(
+        "web", "QUIT", restartPause, "nginx", "-e", "stderr", "-c", host.folder() + "/nginx.conf");
   }
 
   private static String page() {
@@ -86,8 +84,8 @@ final class WebHost {
   }
 
   /** Writes settings without services: {@link #register} is used instead. */
-  void configureWithoutServices() {
-    host.write("serf-handler.yml", settings());
+  void configureWithoutServices(String more) {
+    host.write("serf-handler.yml", settings() + more);
   }
 
   private String settings() {

@@ -1,0 +1,666 @@
+package io.github.serfhandler.app.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.faults.Host.Output;
+import io.github.serfhandler.app.faults.OperatorFleet.Place;
+import io.github.serfhandler.problem.Problem;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Causes one fault after the other on five machines, while clients send requests. Command, page and
+ * metrics of each machine must name it and nothing else, until it is mended. Each case leaves the
+ * fleet as it was, and runs alone as well: {@code ./faults OperatorFaultsIT#namesAFullDisk}.
+ */
+@EnabledIfSystemProperty(named = "faults", matches = "full")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class OperatorFaultsIT {
+  private static final String WEB_SERVERS = "web1, web2, web3";
+
+  @RegisterExtension static final Programs PROGRAMS = new Programs();
+
+  @TempDir static Path temp;
+
+  private static OperatorFleet operated;
+  private static RoutineFleet fleet;
+  private static Host lb1;
+  private static Host admin1;
+  private static Host web2;
+
+  @BeforeAll
+  static void start() {
+    operated = OperatorFleet.start(temp, PROGRAMS);
+    fleet = operated.routine();
+    lb1 = fleet.balancer();
+    admin1 = fleet.store();
+    web2 = operated.web(2).host();
+    new Reading().await();
+  }
+
+  @AfterAll
+  static void stop() {
+    if (operated != null) {
+      operated.close();
+    }
+  }
+
+  /**
+   * A problem that must be named.
+   *
+   * @param head a pattern for severity, nodes and text
+   * @param details the cause and the remedy
+   */
+  private record Named(String head, String... details) {
+    boolean is(Problem problem) {
+      return Views.head(problem).matches(head)
+          && List.of(details).stream().allMatch(problem.toString()::contains);
+    }
+
+    @Override
+    public String toString() {
+      return head + " " + List.of(details);
+    }
+  }
+
+  /** All that an operator must read on each machine. */
+  private static final class Reading {
+    private final List<Named> everywhere;
+    private final Map<Host, List<Named>> others = new HashMap<>();
+    private final Set<Host> withoutPage = new HashSet<>();
+    private Runnable more = () -> {};
+
+    Reading(Named... everywhere) {
+      this.everywhere = List.of(everywhere);
+    }
+
+    /** A machine that is cut off sees it from its side. */
+    Reading on(Host host, Named... there) {
+      others.put(host, List.of(there));
+      return this;
+    }
+
+    /** serf-handler does not run there. */
+    Reading withoutPage(Host host) {
+      withoutPage.add(host);
+      return this;
+    }
+
+    /** Adds what other commands must say. */
+    Reading and(Runnable assertion) {
+      more = assertion;
+      return this;
+    }
+
+    /** Waits until all views agree; returns after how many seconds pages and metrics did. */
+    long await() {
+      long begin = System.nanoTime();
+      List<Host> pages = fleet.hosts().stream().filter(one -> !withoutPage.contains(one)).toList();
+      Waiting.until(
+          "pages and metrics",
+          () -> {
+            Moment.after(Duration.ofMillis(500)); // Each look starts ten programs.
+            // All are read first: a page that somebody looks at is updated sooner.
+            Map<Host, List<Problem>> shown = new HashMap<>();
+            pages.forEach(host -> Views.page(host).ifPresent(all -> shown.put(host, all)));
+            for (Host host : pages) {
+              check("the page", host, shown.get(host));
+              assertThat(Views.metrics(host))
+                  .as("the metrics on " + host.name())
+                  .contains(shown.get(host).stream().map(Views::head).toList());
+            }
+          });
+      long seconds = Duration.ofNanos(System.nanoTime() - begin).toSeconds();
+      for (Host host : fleet.hosts()) {
+        Waiting.until("status", () -> check("status", host, Views.status(host)));
+      }
+      Waiting.until("other commands", more::run);
+      return seconds;
+    }
+
+    private void check(String view, Host host, List<Problem> problems) {
+      List<Named> expected = others.getOrDefault(host, everywhere);
+      assertThat(problems)
+          .as("%s on %s, for %s", view, host.name(), expected)
+          .hasSameSizeAs(expected)
+          .matches(all -> expected.stream().allMatch(one -> all.stream().anyMatch(one::is)));
+    }
+  }
+
+  /** Causes a fault during requests, waits until it is named, mends it, and waits for the end. */
+  private static void cause(Trial trial, Runnable fault, Reading reading, Runnable repair) {
+    try (Requests clients = fleet.requests()) {
+      fault.run();
+      long named;
+      try {
+        named = reading.await();
+      } catch (RuntimeException | AssertionError e) {
+        e.addSuppressed(new AssertionError(views() + fleet.logs()));
+        throw e;
+      } finally {
+        repair.run();
+      }
+      long gone = new Reading().await();
+      clients.awaitOnly(fleet.answers());
+      trial.report(
+          "named on all nodes after %d s, gone %d s after the repair; %d of %d requests failed",
+          named, gone, clients.failures().size(), clients.count());
+    }
+  }
+
+  /** Returns what all machines show now, for messages. */
+  private static String views() {
+    List<String> lines = new ArrayList<>();
+    for (Host host : fleet.hosts()) {
+      lines.add("page on %s: %s".formatted(host.name(), Views.page(host)));
+      lines.add("status on %s:%n%s".formatted(host.name(), host.command("status")));
+    }
+    return String.join("\n", lines);
+  }
+
+  private static void shell(Host host, String script) {
+    String ignored = host.run("cd \"$1\"\n" + script, host.folder().toString());
+  }
+
+  private static String why() {
+    return lb1.command("why", "shop/web").out();
+  }
+
+  private static Named silent() {
+    return new Named(
+        "critical web2: serf-handler does not answer",
+        "it has ended, hangs, or Serf rejects its key",
+        "start it if it was stopped; otherwise see why, there: systemctl status serf-handler");
+  }
+
+  @Fault("serf-handler is stopped on a web server")
+  @Order(1)
+  void namesAStoppedSerfHandler(Trial trial) {
+    cause(
+        trial,
+        web2.agent()::stop,
+        new Reading(silent())
+            .withoutPage(web2)
+            .and(
+                () ->
+                    assertThat(why())
+                        .contains(
+                            "3 of 3 in use",
+                            "nobody checks it: serf-handler does not answer on web2")),
+        web2.agent()::start);
+  }
+
+  @Fault("the application answers 500")
+  @Order(2)
+  void namesAnApplicationThatFails(Trial trial) {
+    WebHost web = operated.web(2);
+    cause(
+        trial,
+        () -> {
+          web.installNext("500");
+          operated.server(web).signal("HUP");
+        },
+        new Reading(
+                new Named(
+                    "warning web2: shop/web is out of service",
+                    "500",
+                    "2 of 3 in use",
+                    "serf-handler why shop/web"))
+            .and(
+                () -> {
+                  assertThat(why()).contains("shop/web: 2 of 3 in use");
+                  assertThat(admin1.command("services").err())
+                      .isEqualTo("shop/web: 2 of 3 in use\n");
+                }),
+        () -> {
+          web.installPrevious();
+          operated.server(web).signal("HUP");
+        });
+  }
+
+  @Fault("there is no network between the load balancer and one web server")
+  @Order(3)
+  void namesACutBetweenTwoMachines(Trial trial) {
+    Named reach =
+        new Named(
+            "warning lb1: HAProxy reaches 2 of 3 instances of shop/web",
+            "web2: no answer",
+            "check the network");
+    cause(
+        trial,
+        () -> {
+          lb1.drop("from " + web2.address());
+          web2.drop("from " + lb1.address());
+        },
+        new Reading(reach),
+        () -> List.of(lb1, web2).forEach(Host::dropNothing));
+  }
+
+  @Fault("the application listens on 127.0.0.1 alone on one server")
+  @Order(4)
+  void namesLoopbackOnOneServer(Trial trial) {
+    cause(
+        trial,
+        () -> operated.listen(operated.web(2), "127.0.0.1:8080"),
+        new Reading(
+            new Named(
+                "warning web2: shop/web is out of service",
+                "it works at localhost alone",
+                "2 of 3 in use")),
+        () -> operated.listen(operated.web(2), "8080"));
+  }
+
+  @Fault("the application listens on 127.0.0.1 alone on all servers")
+  @Order(5)
+  void namesLoopbackOnAllServers(Trial trial) {
+    cause(
+        trial,
+        () -> fleet.webs().forEach(web -> operated.listen(web, "127.0.0.1:8080")),
+        new Reading(
+            new Named(
+                "critical " + WEB_SERVERS + ": no instance of shop/web is in service",
+                "it works at localhost alone",
+                "3 of 3 in use nevertheless")),
+        () -> fleet.webs().forEach(web -> operated.listen(web, "8080")));
+  }
+
+  @Fault("a firewall closes the port of the application on all servers")
+  @Order(18)
+  void namesAClosedPort(Trial trial) {
+    cause(
+        trial,
+        () -> fleet.webs().forEach(web -> web.host().drop("ipproto tcp dport 8080")),
+        new Reading(
+            new Named(
+                "critical lb1: HAProxy reaches 0 of 3 instances of shop/web",
+                WEB_SERVERS + ": no answer",
+                "open its port in the firewall")),
+        () -> fleet.webs().forEach(web -> web.host().dropNothing()));
+  }
+
+  @Fault("HAProxy is stopped")
+  @Order(6)
+  void namesAStoppedHaproxy(Trial trial) {
+    cause(
+        trial,
+        fleet.haproxy()::stop,
+        new Reading(new Named("critical lb1: HAProxy does not run", "systemctl start haproxy")),
+        fleet::startHaproxy);
+  }
+
+  @Fault("the disk of a web server is full")
+  @Order(7)
+  void namesAFullDisk(Trial trial) {
+    cause(
+        trial,
+        () -> shell(web2, "cat /dev/zero >conf/ballast || true"),
+        new Reading(
+            new Named(
+                "warning web2: the disk of .* is nearly full", "0 MiB are free", "make room")),
+        () -> shell(web2, "rm conf/ballast"));
+  }
+
+  @Fault("the schema of one node rejects a value from git")
+  @Order(8)
+  void namesAValueThatASchemaRejects(Trial trial) {
+    cause(
+        trial,
+        () -> {
+          operated.push("limits", "{\"rate\": \"fast\"}");
+          operated.pull();
+        },
+        new Reading(
+            new Named(
+                "warning web2: shop/limits is out of date",
+                "/rate must be a number",
+                "limits.schema.json",
+                "publish a value that it accepts")),
+        () -> {
+          operated.push("limits", "{\"rate\": 2}");
+          operated.pull();
+        });
+  }
+
+  @Fault("a template has a mistake")
+  @Order(9)
+  void namesAMistakeInATemplate(Trial trial) {
+    cause(
+        trial,
+        () -> web2.write("peers.tmpl", OperatorFleet.TEMPLATE.replace("n.name", "n.nmae")),
+        new Reading(
+            new Named(
+                "critical web2: peers.txt is out of date",
+                "peers.tmpl: line 1",
+                "nmae",
+                "correct the name, or append | default(\"\") if the value is optional")),
+        () -> web2.write("peers.tmpl", OperatorFleet.TEMPLATE));
+  }
+
+  @Fault("etcd is away")
+  @Order(10)
+  void namesAnEtcdThatIsAway(Trial trial) {
+    cause(
+        trial,
+        fleet.etcd()::stop,
+        new Reading(
+            new Named(
+                "critical admin1: etcd .* cannot be read", "no connection", "does etcd run there")),
+        fleet.etcd()::start);
+  }
+
+  @Fault("one machine has another encrypt_key")
+  @Order(11)
+  void namesAnotherEncryptKey(Trial trial) {
+    cause(
+        trial,
+        () -> restartSerf(web2, "\"encrypt_key\": \"" + "A".repeat(43) + "=\","),
+        new Reading(new Named("warning web2: node failed", "2 of 3 in use", "encrypt_key"))
+            .on(web2, new Named("critical web2: this node sees no other", "encrypt_key")),
+        () -> restartSerf(web2, ""));
+  }
+
+  private static void restartSerf(Host host, String settings) {
+    host.serf().stop();
+    host.configureSerf(host.name(), settings);
+    host.serf().start();
+  }
+
+  @Fault("two machines have one name")
+  @Order(12)
+  void namesTwoMachinesWithOneName(Trial trial) {
+    Host clone = fleet.spare();
+    cause(
+        trial,
+        () -> {
+          clone.configureSerf("web2", "");
+          clone.serf().start();
+        },
+        new Reading(
+            new Named(
+                "critical .*: two machines have the name web2",
+                web2.address(),
+                clone.address(),
+                "give one of them another name")),
+        () -> {
+          restartSerf(clone, "");
+          clone.awaitMembers("alive", 6);
+        });
+    remove(clone);
+  }
+
+  /** Takes a machine away for good, as the documentation says. */
+  private static void remove(Host host) {
+    host.agent().stop();
+    shell(host, "serf leave");
+    host.serf().stop();
+    lb1.awaitMembers("alive", 5);
+  }
+
+  @Fault("Serf has another RPC key than serf-handler on one machine")
+  @Order(13)
+  void namesAWrongRpcKey(Trial trial) {
+    cause(
+        trial,
+        () -> restartSerf(web2, "\"rpc_auth\": \"another\","),
+        new Reading(silent())
+            .on(
+                web2,
+                new Named(
+                    "critical (web2)?: the Serf agent does not answer",
+                    "requires an auth key",
+                    "use the value of its rpc_auth")),
+        () -> restartSerf(web2, ""));
+  }
+
+  @Fault("the certificate of the API has expired")
+  @Order(14)
+  void namesAnExpiredCertificate(Trial trial) {
+    String request =
+        "openssl req -x509 -nodes -newkey rsa:2048 -days 30 -subj /CN=admin1 -keyout api.key -out api.pem";
+    cause(
+        trial,
+        () -> {
+          shell(admin1, "faketime -f -31d " + request);
+          operated.configureAdmin(
+              admin1.here("api.cert_file: FOLDER/api.pem\napi.key_file: FOLDER/api.key\n"));
+          admin1.agent().signal("HUP");
+        },
+        new Reading(
+                new Named(
+                    "critical admin1: the certificate of the API has expired",
+                    "it is valid until",
+                    admin1.here("renew FOLDER/api.pem")))
+            .and(
+                () ->
+                    assertThat(admin1.command("agent", "--check").err())
+                        .contains("api.pem has expired at ", "renew it")),
+        () -> {
+          shell(admin1, request);
+          admin1.agent().signal("HUP");
+        });
+  }
+
+  @Fault("Serf is stopped on one machine")
+  @Order(15)
+  void namesAStoppedSerf(Trial trial) {
+    cause(
+        trial,
+        web2.serf()::stop,
+        new Reading(
+                new Named(
+                    "warning web2: node failed", "2 of 3 in use", "start its Serf agent again"))
+            .on(
+                web2,
+                new Named(
+                    "critical (web2)?: the Serf agent does not answer", "127.0.0.1:7373", "start")),
+        web2.serf()::start);
+  }
+
+  @Fault("git cannot fetch")
+  @Order(40)
+  void namesAFetchThatFails(Trial trial) {
+    cause(
+        trial,
+        () -> {
+          shell(admin1, "mv origin away");
+          operated.pull();
+          Awaitility.await("the end of the five minutes that a server of git may be away")
+              .atMost(Duration.ofMinutes(7))
+              .pollInterval(Duration.ofSeconds(1))
+              .until(() -> admin1.agent().log().contains("git fetch fails"));
+        },
+        new Reading(
+            new Named(
+                "warning admin1: directory .* is out of date",
+                "git fetch fails",
+                "does not appear to be a git repository",
+                "run: ")),
+        () -> {
+          shell(admin1, "mv away origin");
+          operated.pull();
+        });
+  }
+
+  @Fault("all instances are drained")
+  @Order(17)
+  void namesThatAllInstancesAreDrained(Trial trial) {
+    cause(
+        trial,
+        () -> fleet.webs().forEach(web -> web.host().command("drain", "shop/web").assertDone()),
+        new Reading(
+                new Named(
+                    "warning "
+                        + WEB_SERVERS
+                        + ": all instances of shop/web are drained, so they stay in use",
+                    "3 of 3 in use",
+                    "serf-handler undrain shop/web"))
+            .and(() -> assertThat(why()).contains("shop/web: 3 of 3 in use")),
+        () -> fleet.webs().forEach(web -> web.host().command("undrain", "shop/web").assertDone()));
+  }
+
+  /** Does something during requests; none may fail, and no view may show a problem. */
+  private static void withoutAlarm(Trial trial, Consumer<Alarms> work) {
+    try (Requests clients = fleet.requests();
+        Alarms alarms = new Alarms(fleet.hosts(), List.of(admin1))) {
+      work.accept(alarms);
+      clients.awaitOnly(fleet.answers());
+      alarms.assertNone();
+      clients.finish();
+      clients.assertNoneFailed();
+      trial.report(
+          "no alarm in %d looks at all nodes; %d requests, none failed",
+          alarms.looks(), clients.count());
+    } catch (RuntimeException | AssertionError e) {
+      e.addSuppressed(new AssertionError(fleet.logs()));
+      throw e;
+    }
+  }
+
+  @Fault("a machine starts, gets another name, and is taken away")
+  @Order(20)
+  void isQuietWhileAMachineComesAndGoes(Trial trial) {
+    Host host = fleet.spare();
+    WebHost web = new WebHost(host);
+    withoutAlarm(
+        trial,
+        alarms -> {
+          alarms.during("the start");
+          host.configureSerf("web4", "");
+          web.server().start();
+          host.serf().start();
+          host.agent().start();
+          lb1.conf().awaitNodes("shop", "web", "web1", "web2", "web3", "web4");
+          alarms.ask(host);
+          alarms.ask(admin1);
+          alarms.during("the new name");
+          host.serf().stop();
+          host.configureSerf("web5", "");
+          host.serf().start();
+          Waiting.until(
+              "the former name",
+              () -> assertThat(lb1.run("serf members -status=failed")).contains("web4"));
+          lb1.conf().awaitNodes("shop", "web", "web1", "web2", "web3", "web5");
+          alarms.ask(host);
+          alarms.ask(admin1);
+          Waiting.until("why", () -> assertThat(why()).contains("4 of 4 in use"));
+          alarms.during("the removal");
+          shell(lb1, "serf force-leave web4"); // Only a node at its address shows that it is gone.
+          for (Host other : fleet.hosts()) {
+            Waiting.until(
+                "no former name",
+                () -> assertThat(other.run("serf members -status=failed")).isBlank());
+          }
+          host.command("drain", "--wait").assertDone();
+          remove(host);
+          web.server().stop();
+        });
+  }
+
+  @Fault("a web server is rebooted after drain")
+  @Order(21)
+  void isQuietDuringAReboot(Trial trial) {
+    WebHost web = operated.web(3);
+    withoutAlarm(
+        trial, alarms -> fleet.reboot(web, operated.server(web), () -> alarms.ask(admin1)));
+  }
+
+  @Fault("a version is deployed, and a value is published in turns")
+  @Order(22)
+  void isQuietDuringChanges(Trial trial) {
+    withoutAlarm(
+        trial,
+        alarms -> {
+          alarms.during("the deployment");
+          for (WebHost web : fleet.webs()) {
+            web.installNext("200");
+            operated.restart(web);
+            alarms.ask(admin1);
+          }
+          alarms.during("the change in turns");
+          operated
+              .publish(new Place("0.0.0.0:8080", "", 8080), "--rolling", "--soak=2s")
+              .assertDone();
+          for (WebHost web : fleet.webs()) {
+            assertThat(operated.restarts(web)).endsWith("0.0.0.0:8080");
+          }
+        });
+  }
+
+  /** Publishes a place where HAProxy does not reach the web servers. */
+  private static void takesBack(Trial trial, Place bad, String cause) {
+    try (Requests clients = fleet.requests()) {
+      clients.awaitOnly(fleet.answers());
+      Output output = operated.publish(bad, "--rolling", "--timeout=1m");
+      System.out.println(output);
+      assertThat(output.status()).as(output.toString()).isEqualTo(1);
+      assertThat(output.out()).contains(cause);
+      clients.awaitOnly(fleet.answers());
+      clients.finish();
+      assertThat(fleet.webs())
+          .filteredOn(web -> operated.restarts(web).contains(bad.listen()))
+          .singleElement()
+          .satisfies(web -> assertThat(operated.restarts(web)).last().isNotEqualTo(bad.listen()));
+      clients.assertNoneFailed();
+      trial.report("1 of 3 nodes had it; %d requests, none failed", clients.count());
+    } catch (RuntimeException | AssertionError e) {
+      e.addSuppressed(new AssertionError(fleet.logs()));
+      throw e;
+    } finally {
+      operated.publish(OperatorFleet.GOOD, "--rolling", "--soak=1s").assertDone();
+    }
+  }
+
+  @Fault("a value in turns lets the application listen on loopback")
+  @Order(30)
+  void takesBackAValueWithLoopback(Trial trial) {
+    takesBack(trial, new Place("127.0.0.1:8080", "", 8080), " failed: ");
+    new Reading().await();
+  }
+
+  @Fault("a value in turns moves it to a port that the firewall closes")
+  @Order(31)
+  void takesBackAValueWithAClosedPort(Trial trial) {
+    fleet.webs().forEach(web -> web.host().drop("ipproto tcp dport 8082"));
+    try {
+      moves(trial, new Place("8082", "", 8082));
+    } finally {
+      fleet.webs().forEach(web -> web.host().dropNothing());
+    }
+  }
+
+  @Fault("a value in turns moves it to an address that only its own node reaches")
+  @Order(32)
+  void takesBackAValueWithAPrivateAddress(Trial trial) {
+    fleet.webs().forEach(web -> shell(web.host(), "ip addr add 172.17.0.2/32 dev lo"));
+    moves(trial, new Place("172.17.0.2:8080", "172.17.0.2", 8080));
+  }
+
+  /** The application registers its new place, where its own check passes. */
+  private static void moves(Trial trial, Place bad) {
+    operated.letRegister();
+    try {
+      takesBack(trial, bad, "lb1 does not reach");
+    } finally {
+      operated.stopRegistering();
+    }
+    new Reading().await();
+  }
+}

@@ -1,0 +1,287 @@
+package io.github.serfhandler.app.faults;
+
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.faults.Host.Output;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A {@link RoutineFleet} with what can go wrong in production. admin1 follows a git checkout. The
+ * web servers get their address from the key {@code shop/web}, and restart when it changes. web2
+ * has a small disk, and a schema for {@code shop/limits}. Confined to the test's thread.
+ */
+final class OperatorFleet implements AutoCloseable {
+  /** Where the web servers listen, and what they register. */
+  static final Place GOOD = new Place("8080", "", 8080);
+
+  /** A template without a mistake. */
+  static final String TEMPLATE = "{% for n in nodes() %}{{ n.name }} {% endfor %}\n";
+
+  private static final String WEB =
+      """
+      files.render:
+        - {format: template, template: FOLDER/peers.tmpl, path: FOLDER/peers.txt}
+        - format: template
+          template: FOLDER/web.tmpl
+          path: FOLDER/web.env
+          reload: [sh, -e, FOLDER/restart]
+          timeout: 3m
+      """;
+
+  private static final String SCHEMA =
+      "config.rules: [{match: shop/limits, schema: FOLDER/limits.schema.json}]\n";
+
+  private static final String VALUES =
+      """
+      {% set web = config("shop", "web") -%}
+      listen={{ web.listen | shell }} address={{ web.address | shell }} port={{ web.port }}
+      """;
+
+  /** What {@code systemctl restart web} does with the unit of the documentation. */
+  private static final String RESTART =
+      """
+      cd FOLDER
+      . ./web.env
+      echo "$listen" >>restarts
+      COMMAND drain shop/web --wait --config=serf-handler.yml || true
+      echo "listen $listen;" >listen.conf
+      sh -e ./crash
+      if [ -e registers ]; then
+        curl -sSf -X PUT http://127.0.0.1:8500/v1/agent/service/register -d '{
+          "Name": "web", "Address": "'"$address"'", "Port": '"$port"',
+          "Check": {"HTTP": "http://'"${address:-127.0.0.1}:$port"'/health", "Interval": "2s"}}'
+      fi
+      COMMAND undrain shop/web --wait --timeout=30s --config=serf-handler.yml
+      """;
+
+  /** Ends the web server, which starts again by itself. */
+  private static final String CRASH =
+      """
+      pid=$(cat FOLDER/nginx.pid)
+      kill -QUIT "$pid"
+      while kill -0 "$pid" 2>/dev/null || [ ! -s FOLDER/nginx.pid ]; do sleep 0.1; done
+      """;
+
+  /** As {@code examples/directory/config-pull.service}. */
+  private static final String PULL =
+      """
+      cd "$1/config"
+      if e=$(git fetch -pq 2>&1); then rm -f .git/fetch.log; else echo "$e" >.git/fetch.log; exit; fi
+      : >>.git/unfinished
+      git reset -q --hard '@{u}'
+      rm .git/unfinished
+      """;
+
+  private final RoutineFleet fleet;
+  private final Map<WebHost, Unit> servers = new HashMap<>();
+
+  /**
+   * The value of {@code shop/web}. Immutable.
+   *
+   * @param listen as nginx has it
+   * @param address what an application registers; empty for that of its node
+   */
+  record Place(String listen, String address, int port) {}
+
+  private OperatorFleet(RoutineFleet fleet) {
+    this.fleet = fleet;
+  }
+
+  /** Starts all programs, and waits until they have the configuration. */
+  static OperatorFleet start(Path temp, Programs programs) {
+    OperatorFleet started = new OperatorFleet(RoutineFleet.start(temp, programs));
+    try {
+      started.prepare();
+      return started;
+    } catch (RuntimeException | AssertionError e) {
+      e.addSuppressed(new AssertionError(started.fleet.logs()));
+      started.close();
+      throw e;
+    }
+  }
+
+  private void prepare() {
+    // As the documentation advises: HAProxy uses a server at a new place before its first check.
+    Host balancer = fleet.balancer();
+    balancer.write(
+        "haproxy.cfg",
+        balancer
+            .here(RoutineFleet.HAPROXY)
+            .replace("defaults\n", "defaults\n    option redispatch\n"));
+    fleet.haproxy().stop();
+    fleet.startHaproxy();
+    Host admin = fleet.store();
+    admin.put("/shop/flags", "{}"); // An empty store is a problem.
+    String ignored =
+        admin.run(
+            """
+            cd "$1"
+            git init -q --bare -b main origin
+            git clone -q origin work
+            mkdir work/shop
+            """,
+            admin.folder().toString());
+    push("limits", "{\"rate\": 1}");
+    ignored = admin.run("cd \"$1\"; git clone -q origin config", admin.folder().toString());
+    configureAdmin("");
+    admin.agent().signal("HUP");
+    publish(GOOD).assertDone();
+    RoutineFleet.together(fleet.webs(), this::prepare);
+    for (WebHost web : fleet.webs()) {
+      Waiting.until("the first restart", () -> assertThat(restarts(web)).isNotEmpty());
+    }
+  }
+
+  private void prepare(WebHost web) {
+    Host host = web.host();
+    String command =
+        Programs.command().stream().map(word -> "'" + word + "'").collect(joining(" "));
+    host.write("restart", host.here(RESTART).replace("COMMAND", command));
+    host.write("crash", host.here(CRASH));
+    host.write("restarts", "");
+    host.write("web.tmpl", VALUES);
+    host.write("peers.tmpl", TEMPLATE);
+    host.write("limits.schema.json", "{\"properties\": {\"rate\": {\"type\": \"number\"}}}");
+    Unit server = web.addServer(Optional.of(Duration.ofMillis(100)));
+    synchronized (servers) {
+      servers.put(web, server);
+    }
+    web.server().stop();
+    server.start();
+    configure(web, "");
+    host.agent().stop();
+    if (web == web(2)) {
+      String ignored =
+          host.run(
+              """
+              cd "$1"
+              mv conf conf.before
+              mkdir conf
+              mount -t tmpfs -o size=24m,mode=755 none conf
+              cp -a conf.before/. conf
+              """,
+              host.folder().toString());
+    }
+    host.agent().start();
+  }
+
+  /** Writes the settings of a web server, with more lines. */
+  void configure(WebHost web, String more) {
+    web.configure(WebHost.PORT, settings(web) + more);
+  }
+
+  private String settings(WebHost web) {
+    return web.host().here(WEB + (web == web(2) ? SCHEMA : ""));
+  }
+
+  /** Writes the settings of admin1, with more lines. */
+  void configureAdmin(String more) {
+    fleet.configureStore(fleet.store().here("watch.dir: FOLDER/config\n") + more);
+  }
+
+  /** Lets the applications register themselves whenever they start, in place of the settings. */
+  void letRegister() {
+    for (WebHost web : fleet.webs()) {
+      web.configureWithoutServices(settings(web));
+      web.host().write("registers", "");
+      web.host().agent().signal("HUP");
+    }
+    fleet.awaitAnnounced(List.of());
+    fleet.webs().forEach(WebHost::register);
+    fleet.awaitAnnounced(fleet.webs());
+  }
+
+  /** Undoes {@link #letRegister}. */
+  void stopRegistering() {
+    for (WebHost web : fleet.webs()) {
+      String ignored =
+          web.host()
+              .run(
+                  """
+                  rm "$1/registers"
+                  curl -sSf -X PUT http://127.0.0.1:8500/v1/agent/service/deregister/web
+                  """,
+                  web.host().folder().toString());
+      configure(web, "");
+      web.host().agent().signal("HUP");
+    }
+    fleet.awaitAnnounced(fleet.webs());
+  }
+
+  RoutineFleet routine() {
+    return fleet;
+  }
+
+  /** Returns web1, web2 or web3. */
+  WebHost web(int number) {
+    return fleet.webs().get(number - 1);
+  }
+
+  /** Returns the web server of a machine. */
+  Unit server(WebHost web) {
+    return servers.get(web);
+  }
+
+  /** Lets a web server start again without a drain, and listen like this. */
+  void listen(WebHost web, String listen) {
+    web.host().write("listen.conf", "listen " + listen + ";\n");
+    String ignored = web.host().run("exec sh -e \"$1/crash\"", web.host().folder().toString());
+  }
+
+  /** Does what {@code systemctl restart web} does. */
+  void restart(WebHost web) {
+    String ignored = web.host().run("exec sh -e \"$1/restart\"", web.host().folder().toString());
+  }
+
+  /** Returns where a web server was to listen after each restart. */
+  List<String> restarts(WebHost web) {
+    return web.host().run("cat \"$1/restarts\"", web.host().folder().toString()).lines().toList();
+  }
+
+  /** Publishes {@code shop/web} on admin1. */
+  Output publish(Place place, String... options) {
+    Host admin = fleet.store();
+    admin.write(
+        "web.json",
+        "{\"listen\": \"%s\", \"address\": \"%s\", \"port\": %d}"
+            .formatted(place.listen, place.address, place.port));
+    List<String> words =
+        new ArrayList<>(List.of("config", "publish", "shop", "web", admin.here("FOLDER/web.json")));
+    words.addAll(List.of(options));
+    return admin.command(words.toArray(String[]::new));
+  }
+
+  /** Commits a key of shop, and pushes it. */
+  void push(String key, String content) {
+    Host admin = fleet.store();
+    admin.write("work/shop/" + key + ".json", content);
+    String ignored =
+        admin.run(
+            """
+            cd "$1/work"
+            git add .
+            git -c user.name=ops -c user.email=ops@example.com commit -qm change
+            git push -q origin HEAD:main
+            """,
+            admin.folder().toString());
+  }
+
+  /** Pulls on admin1, as its timer does. */
+  void pull() {
+    String ignored = fleet.store().run(PULL, fleet.store().folder().toString());
+  }
+
+  @Override
+  public void close() {
+    fleet.close();
+  }
+}

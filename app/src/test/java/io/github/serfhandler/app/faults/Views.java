@@ -1,0 +1,76 @@
+package io.github.serfhandler.app.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** The problems as an operator reads them on a machine: by command, page and metrics. Stateless. */
+final class Views {
+  private static final Pattern METRIC =
+      Pattern.compile(
+          "(?m)^serf_handler_problem\\{(?=.*severity=\"(\\w+)\")(?=.*nodes=\"([^\"]*)\")(?=.*problem=\"([^\"]*)\")");
+
+  private Views() {}
+
+  /** Returns what the metrics have of a problem: {@code warning web1, web2: node failed}. */
+  static String head(Problem problem) {
+    return problem.severity().word()
+        + " "
+        + String.join(", ", problem.nodes())
+        + ": "
+        + problem.text();
+  }
+
+  /** Returns what {@code serf-handler status} prints. */
+  static List<Problem> status(Host host) {
+    String out = host.command("status", "--format=json").out();
+    assertThat(out).as("status on " + host.name()).startsWith("[");
+    return parse(out);
+  }
+
+  /** Reads what {@code status --format=json} has printed. */
+  static List<Problem> parse(String json) {
+    return JsonValue.parse(json).asArray().elements().stream().map(Problem::parse).toList();
+  }
+
+  /** Returns what the dashboard shows; empty if serf-handler does not answer. */
+  static Optional<List<Problem>> page(Host host) {
+    return get(host, "/ui/data/state")
+        .map(JsonValue::parse)
+        .filter(state -> state.member("problems").isPresent())
+        .map(ProblemList::parse);
+  }
+
+  /** Returns the {@link #head heads} in the metrics; empty if serf-handler does not answer. */
+  static Optional<List<String>> metrics(Host host) {
+    return get(host, "/metrics")
+        .map(
+            text ->
+                METRIC
+                    .matcher(text)
+                    .results()
+                    .map(one -> one.group(1) + " " + one.group(2) + ": " + one.group(3))
+                    .toList());
+  }
+
+  /** Asks the API with or without TLS, and accepts any certificate. */
+  private static Optional<String> get(Host host, String path) {
+    String body =
+        host.run(
+            """
+            for scheme in http https; do
+              if body=$(curl -sfk -m 10 "$scheme://127.0.0.1:8500$1"); then
+                printf %s "$body"
+                break
+              fi
+            done
+            """,
+            path);
+    return Optional.of(body).filter(text -> !text.isEmpty());
+  }
+}
