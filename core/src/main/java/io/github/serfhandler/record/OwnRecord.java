@@ -213,9 +213,9 @@ final class OwnRecord {
     return readers.add(node);
   }
 
-  /** Forgets a node where an older version runs again. */
-  synchronized void removeReader(String node) {
-    readers.remove(node);
+  /** Forgets a node where an older version runs again; returns whether it was a reader. */
+  synchronized boolean removeReader(String node) {
+    return readers.remove(node);
   }
 
   /** Forgets nodes that are gone, when they are as many as the others. */

@@ -645,9 +645,10 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     due.forEach(one -> send(List.of(one.getKey()), RecordMessage.write(one.getValue()), now));
     for (String node : older) {
       records.remove(node);
-      own.removeReader(node);
-      unread.put(node, now - MAX_SETTLE_NANOS);
-      isUnsaved = true;
+      if (own.removeReader(node)) { // Else it may still wait for Serf's key, at its first start.
+        unread.put(node, now - MAX_SETTLE_NANOS);
+        isUnsaved = true;
+      }
     }
     return next;
   }
