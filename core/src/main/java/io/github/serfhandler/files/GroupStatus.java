@@ -155,7 +155,7 @@ public record GroupStatus(
                   .because(cause)
                   .fix("see the log of that program; the reload is tried again"));
     }
-    unreached.forEach(one -> found.add(one.problem()));
+    unreached.stream().flatMap(Unreached::rejection).forEach(found::add);
     return found;
   }
 

@@ -8,10 +8,8 @@ import io.github.serfhandler.util.RetrySchedule;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,9 +24,6 @@ final class LiveProgram {
 
   /** A program that does not run is soon started again, and a refused connection costs nothing. */
   private static final Duration STOPPED_RETRY = Duration.ofSeconds(1);
-
-  /** A program that wants to be asked again is asked this often, so that its end is noticed. */
-  private static final Duration MAX_PAUSE = Duration.ofSeconds(3);
 
   /** After so many reloads without effect, the program has not just been slow to start. */
   private static final int VAIN_RELOADS = 3;
@@ -112,9 +107,7 @@ final class LiveProgram {
       reload.request(Set.of()); // It had nothing to reload, and its next attempt may be far away.
     }
     tell(result.unreached());
-    result
-        .again()
-        .ifPresent(again -> schedule.schedule(now(), Collections.min(List.of(again, MAX_PAUSE))));
+    result.again().ifPresent(again -> schedule.schedule(now(), again));
     if (!result.done().isEmpty()) {
       updates++;
       context.log().accept(Level.INFO, file + ": " + result.done());
@@ -142,15 +135,12 @@ final class LiveProgram {
   }
 
   private void tell(List<Unreached> found) {
-    Set<String> known =
-        unreached.stream().map(one -> one.problem().text()).collect(Collectors.toSet());
+    List<String> known =
+        unreached.stream().flatMap(Unreached::rejection).map(one -> one.text()).toList();
     found.stream()
-        .map(Unreached::problem)
+        .flatMap(Unreached::rejection)
         .filter(one -> !known.contains(one.text()))
         .forEach(one -> context.log().accept(Level.WARNING, one.toString()));
-    if (found.isEmpty() && !unreached.isEmpty()) {
-      context.log().accept(Level.INFO, "the program of " + file + " reaches all services again");
-    }
     unreached = found;
   }
 

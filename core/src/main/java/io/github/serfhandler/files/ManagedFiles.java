@@ -359,10 +359,7 @@ public final class ManagedFiles implements AutoCloseable {
 
   /** Returns which files, and programs that read them, are out of date, and which commands fail. */
   public List<Problem> problems() {
-    return workers.stream()
-        .flatMap(worker -> worker.group.status().problems().stream())
-        .filter(problem -> problem.kind() != Problem.Kind.REACH)
-        .toList();
+    return workers.stream().flatMap(worker -> worker.group.status().problems().stream()).toList();
   }
 
   /**

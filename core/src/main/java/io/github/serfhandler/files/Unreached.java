@@ -5,6 +5,7 @@ import io.github.serfhandler.problem.Problem.Kind;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The instances of a service whose checks by a load balancer of this node fail, although they work
@@ -19,11 +20,13 @@ public record Unreached(String service, SortedMap<String, String> reasons, boole
     reasons = Collections.unmodifiableSortedMap(new TreeMap<>(reasons));
   }
 
-  Problem problem() {
-    return (isRejected
-            ? Problem.warning(Kind.SERVICE, "HAProxy cannot check " + service)
-            : Problem.warning(Kind.REACH, "HAProxy's check of " + service + " fails"))
-        .because(reasons.firstKey() + ": " + reasons.get(reasons.firstKey()))
-        .fix(isRejected ? "set host (files.render) to the name that the application accepts" : "");
+  /** Returns the problem if the check is rejected; what is not reached is weighed elsewhere. */
+  Stream<Problem> rejection() {
+    return !isRejected
+        ? Stream.empty()
+        : Stream.of(
+            Problem.warning(Kind.SERVICE, "HAProxy cannot check " + service)
+                .because(reasons.firstKey() + ": " + reasons.get(reasons.firstKey()))
+                .fix("set host (files.render) to the name that the application accepts"));
   }
 }

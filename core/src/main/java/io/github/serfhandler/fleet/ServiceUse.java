@@ -92,7 +92,7 @@ public record ServiceUse(
    *
    * @param users all known uses of the service; may contain this one
    */
-  Problem problem(Collection<ServiceUse> users) {
+  public Problem problem(Collection<ServiceUse> users) {
     String text =
         (isBalancer() ? program + " " : "")
             + "reaches %d of %d instance%s of %s"

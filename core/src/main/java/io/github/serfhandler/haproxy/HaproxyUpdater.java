@@ -55,8 +55,8 @@ public final class HaproxyUpdater implements LiveUpdate {
   /** While connections end, or a server fails. */
   private static final Duration SHORT_DELAY = Duration.ofSeconds(1);
 
-  /** HAProxy may have been restarted with an older file. */
-  private static final Duration DELAY = Duration.ofSeconds(10);
+  /** HAProxy may have ended, or been restarted with an older file. */
+  private static final Duration DELAY = Duration.ofSeconds(3);
 
   /** How long a service may fail until its own node has to know that. */
   private static final Duration PATIENCE = Duration.ofSeconds(5);

@@ -234,9 +234,6 @@ class LiveUpdateTest {
     fixture.offer("0");
     fixture.pass(Duration.ofSeconds(7));
     assertThat(liveUpdate.calls()).hasSize(4);
-    liveUpdate.standing = new LiveUpdate.Result(false, Optional.of(Duration.ofMinutes(1)), "");
-    fixture.pass(Duration.ofSeconds(8));
-    assertThat(liveUpdate.calls()).as("it may have ended").hasSize(3);
     liveUpdate.standing = FINE;
     fixture.pass(Duration.ofMinutes(10));
     assertThat(liveUpdate.calls()).hasSize(1);

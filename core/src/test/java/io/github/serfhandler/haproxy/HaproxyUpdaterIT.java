@@ -83,7 +83,7 @@ class HaproxyUpdaterIT {
     one.release();
     assertThat(slow.get()).isEqualTo(one.host());
     Awaitility.await()
-        .until(() -> live.update(moved).again().equals(Optional.of(Duration.ofSeconds(10))));
+        .until(() -> live.update(moved).again().equals(Optional.of(Duration.ofSeconds(3))));
     assertThat(servers()).anyMatch(s -> s.isMaint() && s.addr().equals(one.host()));
 
     assertThat(done(live.update(HaproxySnapshots.of(at(one), at(two))))).isEqualTo("ready, weight");

@@ -105,12 +105,14 @@ final class FleetStatusCommand {
     do {
       ClusterReport report = read();
       Set<String> texts = new HashSet<>();
-      report.problems().forEach(problem -> texts.add(problem.text()));
+      report.problems().forEach(problem -> texts.addAll(sightings(problem)));
       // What is new must last until the next look: a restart is no problem.
       Set<String> lasting = printed == null ? texts : before;
       before = texts;
       List<Problem> problems =
-          report.problems().stream().filter(one -> lasting.contains(one.text())).toList();
+          report.problems().stream()
+              .filter(one -> sightings(one).stream().anyMatch(lasting::contains))
+              .toList();
       List<Object> shown = new ArrayList<>(problems.stream().map(one -> one.found(0)).toList());
       shown.addAll(isJson ? List.of() : report.rollouts());
       if (!shown.equals(printed)) {
@@ -120,6 +122,13 @@ final class FleetStatusCommand {
       }
     } while (!stop.await(PAUSE));
     return ExitStatus.DONE;
+  }
+
+  /** Returns what a problem says of each node: one after the other may restart. */
+  private static List<String> sightings(Problem problem) {
+    return problem.nodes().isEmpty()
+        ? List.of(problem.text())
+        : problem.nodes().stream().map(node -> node + ": " + problem.text()).toList();
   }
 
   /** Returns the last report, when all has been well for a while, or the time is over. */

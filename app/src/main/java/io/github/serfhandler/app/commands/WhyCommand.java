@@ -19,24 +19,29 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.ConfigRenderer;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.fleet.FleetStatus;
 import io.github.serfhandler.fleet.InUse;
 import io.github.serfhandler.fleet.KnownNodes;
 import io.github.serfhandler.fleet.ReasonQueries;
+import io.github.serfhandler.fleet.ServiceUse;
+import io.github.serfhandler.fleet.StatusQuery;
 import io.github.serfhandler.health.DownReasons;
 import io.github.serfhandler.health.ServiceTags;
 import io.github.serfhandler.json.JsonValue;
-import java.io.IOException;
+import io.github.serfhandler.util.Connections;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -45,8 +50,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -57,7 +60,7 @@ import java.util.stream.Collectors;
  */
 final class WhyCommand {
   private static final int MAX_CONNECTIONS = 20;
-  private static final int CONNECT_MILLIS = 1_000;
+  private static final Duration CONNECTING = Duration.ofSeconds(1);
 
   private final Invocation invocation;
   private final Settings settings;
@@ -93,7 +96,9 @@ final class WhyCommand {
       String service = command.service(invocation.arguments().get(0));
       List<WhyInstance> instances = command.explain(service, invocation.argument(1));
       command.warnings.forEach(invocation::warn);
-      return command.print(service, instances);
+      int status = command.print(service, instances);
+      command.printOtherUsers(service, invocation.argument(1));
+      return status;
     }
   }
 
@@ -222,26 +227,32 @@ final class WhyCommand {
 
   /** Connects to the first instances, as their clients do, and returns why that fails. */
   private static Map<Instance, String> refusals(List<Instance> instances) {
-    Map<Instance, String> refusals = new ConcurrentHashMap<>();
-    CompletableFuture<?>[] all =
-        instances.stream()
-            .filter(one -> one.port() != 0)
-            .limit(MAX_CONNECTIONS)
-            .map(
-                one ->
-                    CompletableFuture.runAsync(
-                        () -> {
-                          try (Socket socket = new Socket()) {
-                            socket.connect(
-                                new InetSocketAddress(one.addr(), one.port()), CONNECT_MILLIS);
-                          } catch (IOException e) {
-                            refusals.put(one, String.valueOf(e.getMessage()));
-                          }
-                        },
-                        task -> new Thread(task, "why").start()))
-            .toArray(CompletableFuture<?>[]::new);
-    CompletableFuture.allOf(all).join();
-    return refusals;
+    Map<Instance, InetSocketAddress> places = new HashMap<>();
+    instances.stream()
+        .filter(one -> one.port() != 0)
+        .limit(MAX_CONNECTIONS)
+        .forEach(one -> places.put(one, new InetSocketAddress(one.addr(), one.port())));
+    return Connections.failures(places, CONNECTING);
+  }
+
+  /** Prints which other users of a service do not reach it, or its instances on one node. */
+  private void printOtherUsers(String service, Optional<String> node) {
+    KnownNodes known = ClusterReport.knownNodes(settings);
+    if (invocation.value(Rows.FORMAT)
+        || known.nodes().keySet().stream().noneMatch(known::hasHandler)) {
+      return;
+    }
+    StatusQuery query = new StatusQuery(client, snapshot, known);
+    FleetStatus unused = query.ask(/* isHere= */ false, System.currentTimeMillis());
+    for (ServiceUse use : query.uses(QueryEnd.ANSWERS).all()) {
+      boolean isAffected = node.map(use.unreached()::containsKey).orElse(!use.isWell());
+      if (isAffected
+          && use.service().equals(ServiceTags.withoutPort(service))
+          && !use.node().equals(snapshot.self())) {
+        print("");
+        print(use.problem(List.of()).toString());
+      }
+    }
   }
 
   private int print(String service, List<WhyInstance> instances) {

@@ -246,6 +246,8 @@ class ProblemsIT {
               .contains("silent: connection refused", "let it listen on all addresses");
           assertThat(status.status()).isEqualTo(1);
           assertThat(metrics(api)).contains("kind=\"reach\"");
+          assertThat(Run.of(with(flags[2], "why", "shop/web", "silent")).out())
+              .contains("here: reaches 1 of 2 instances of shop/web");
         });
     ServerSocket other = new ServerSocket(port);
     Waiting.until(
