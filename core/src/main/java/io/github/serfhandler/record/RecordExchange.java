@@ -269,6 +269,14 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     return own.record().isPresent();
   }
 
+  /** Returns whether there is a record that this node should send or get. */
+  public boolean isNeeded() {
+    boolean hasOwn = exists() || sender.hasFailed(); // Then its record has ended.
+    return catalog.nodes().stream()
+        .filter(node -> node.status() == MemberStatus.ALIVE && !node.name().equals(self))
+        .anyMatch(node -> hasOwn || node.tags().containsKey(Node.RECORD));
+  }
+
   /** Returns whether a service of this node has not worked yet, as far as others know. */
   public boolean isStarting(String place) {
     return own.isStarting(place);

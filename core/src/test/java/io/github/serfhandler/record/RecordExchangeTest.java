@@ -63,6 +63,17 @@ class RecordExchangeTest {
   }
 
   @Test
+  void needsNoMessagesWhileNoNodeHasARecord() {
+    RecordFleet two = new RecordFleet(2, 1);
+    two.peers.forEach(Peer::join);
+    two.pass(Duration.ofSeconds(10));
+    assertThat(two.peers).noneMatch(Peer::needsMessages);
+    two.peers.get(0).register("shop/web:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+    two.pass(Duration.ofSeconds(10));
+    assertThat(two.peers).allMatch(Peer::needsMessages);
+  }
+
+  @Test
   void takesANodeForAnOlderOneOnceItHasGoneBack() {
     assertThat(first.seesOlderNodes()).isFalse();
     third.goBack();

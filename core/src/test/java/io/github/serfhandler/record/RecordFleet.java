@@ -235,6 +235,10 @@ final class RecordFleet {
       return exchange.olderNodesIn() == 0;
     }
 
+    boolean needsMessages() {
+      return exchange.isNeeded();
+    }
+
     boolean runs() {
       return exchange != null;
     }

@@ -260,7 +260,7 @@ final class RunningWork implements AutoCloseable {
               shared.network().received(event);
             }
           });
-      tellProblems(monitor);
+      tellProblems(monitor, exchange);
       shared.metrics().measure(files);
       shared.metrics().source("log", StderrLoggerFinder::collect);
       shared.metrics().source("listening", listening == null ? sink -> {} : listening::collect);
@@ -279,12 +279,19 @@ final class RunningWork implements AutoCloseable {
   }
 
   /** Has each part tell what is wrong with it, in place of the parts of earlier settings. */
-  private void tellProblems(@Nullable ServiceMonitor monitor) {
+  private void tellProblems(@Nullable ServiceMonitor monitor, @Nullable RecordExchange exchange) {
+    DirectMessages direct = messages;
     tell("agent", RESTART, logger::problems);
     tell("files", RETRIES, files::problems);
     tell("services", RETRIES, monitor == null ? List::of : monitor::problems);
     tell("events", RETRIES, listening == null ? List::of : listening::problems);
-    tell("messages", RETRIES, messages == null ? List::of : messages::problems);
+    tell(
+        "messages",
+        RETRIES,
+        () ->
+            direct == null || exchange == null || direct.works() || !exchange.isNeeded()
+                ? List.of()
+                : direct.problems());
     tell("rollouts", RETRIES, rollouts == null ? List::of : rollouts::problems);
     tell("network", RETRIES, shared.network()::problems);
     tell("disk", RETRIES, machine::disk);
