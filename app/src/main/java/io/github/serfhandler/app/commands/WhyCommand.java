@@ -245,7 +245,8 @@ final class WhyCommand {
     StatusQuery query = new StatusQuery(client, snapshot, known);
     FleetStatus unused = query.ask(/* isHere= */ false, System.currentTimeMillis());
     for (ServiceUse use : query.uses(QueryEnd.ANSWERS).all()) {
-      boolean isAffected = node.map(use.unreached()::containsKey).orElse(!use.isWell());
+      boolean isAffected =
+          node.isPresent() ? use.unreached().containsKey(node.get()) : !use.isWell();
       if (isAffected
           && use.service().equals(ServiceTags.withoutPort(service))
           && !use.node().equals(snapshot.self())) {
