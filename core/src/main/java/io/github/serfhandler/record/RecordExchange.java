@@ -59,7 +59,11 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
   /** A lost packet would otherwise cost the time that tags need. */
   private static final long REPEAT_NANOS = Duration.ofMillis(200).toNanos();
 
+  /** From one write of the files to the next, while changes go on. */
   private static final long SAVE_NANOS = Duration.ofMillis(500).toNanos();
+
+  /** From a single change to the files, which commands read: after its messages are out. */
+  private static final long FIRST_SAVE_NANOS = Duration.ofMillis(50).toNanos();
 
   /** For each node of the cluster, so that they do not all ask one at the same moment. */
   private static final long ASK_NANOS_PER_NODE = Duration.ofMillis(1).toNanos();
@@ -190,6 +194,7 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
   private byte[] repeated = new byte[0];
   private long repeatAt;
   private @Nullable Long saveAt;
+  private long savedAt;
   private final RateLimit sending;
 
   /** Reads what an earlier process has kept in a configuration directory. */
@@ -214,6 +219,7 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     this.nanoTime = nanoTime;
     this.random = random;
     long now = nanoTime.getAsLong();
+    this.savedAt = now;
     this.reading = new RateLimit(READ_BYTES_PER_SECOND, READ_AT_ONCE, now);
     this.sending = new RateLimit(SENT_BYTES_PER_SECOND, SENT_AT_ONCE, now);
     this.own = files.own(random);
@@ -678,11 +684,13 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     if (!isUnsaved) {
       return WorkerThread.NEVER;
     }
-    Long due = saveAt == null ? (Long) (now + SAVE_NANOS) : saveAt;
+    long pause = Math.max(FIRST_SAVE_NANOS, savedAt + SAVE_NANOS - now);
+    Long due = saveAt == null ? (Long) (now + pause) : saveAt;
     saveAt = due;
     if (due - now > 0) {
       return due - now;
     }
+    savedAt = now;
     save();
     return WorkerThread.NEVER;
   }
