@@ -82,6 +82,8 @@ public final class HaproxyUpdater implements LiveUpdate {
   /** Since when HAProxy's own checks of servers fail, by their paths. */
   private final Map<String, Long> stoppedSince = new HashMap<>();
 
+  private boolean hasLooked;
+
   /**
    * Creates an updater.
    *
@@ -170,7 +172,8 @@ public final class HaproxyUpdater implements LiveUpdate {
         String check = checks.getOrDefault(server.path(), "");
         if (server.stopped()) {
           stopped.add(server.path());
-          stoppedSince.putIfAbsent(server.path(), now);
+          // What has failed before the start of this process has had its time.
+          stoppedSince.putIfAbsent(server.path(), hasLooked ? now : now - PATIENCE.toNanos());
         }
         long since = server.stopped() ? stoppedSince.getOrDefault(server.path(), now) : now;
         if (REJECTED.matcher(check).find()) {
@@ -188,6 +191,7 @@ public final class HaproxyUpdater implements LiveUpdate {
       }
     }
     stoppedSince.keySet().retainAll(stopped);
+    hasLooked = true;
     return unreached;
   }
 
@@ -195,7 +199,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   private static String cause(String check) {
     Matcher code = CONNECTION.matcher(check);
     if (!code.matches()) {
-      return check;
+      return check.matches("(\\* )?L[467]OK.*") ? "it answers again" : check;
     } else if (!code.group(2).isEmpty()) {
       return code.group(2).toLowerCase(Locale.ROOT);
     }

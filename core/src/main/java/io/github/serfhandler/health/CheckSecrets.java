@@ -47,16 +47,19 @@ final class CheckSecrets {
   private static final Pattern SMALL_LETTERS =
       Pattern.compile("[a-z]+(?:[._-][a-z]+)*(?::[0-9]+)?");
 
-  /** Also one that was cut. */
-  private static final Pattern VALUE =
-      Pattern.compile(
-          "((?:\"[^\"]*\"|'[^']*')\\s*:\\s*|[A-Za-z_][\\w.-]*=)(?:\"[^\"]*\"?|'[^']*'?|[^\\s,;&{}\\[\\]]+)");
+  /** A text in quotes, a list or a word; also one that was cut. */
+  private static final String ANY_VALUE =
+      "(?:\"(?:[^\"\\\\]++|\\\\.)*+\"?|'[^']*'?|\\[[^\\]]*]?|[^\\s,;&{}\\[\\]]+)";
 
-  /** The same if the name says that it is a secret. */
+  private static final Pattern VALUE =
+      Pattern.compile("((?:\"[^\"]*\"|'[^']*')\\s*:\\s*|[A-Za-z_][\\w.-]*=)" + ANY_VALUE);
+
+  /** The same if the name says that it is a secret; in a sentence, only a word with a digit. */
   private static final Pattern SECRET =
       Pattern.compile(
-          "(?i)((?:pass(?:word|wd|phrase)?|pwd|secret|token|credentials?|api_?-?key|private_?-?key)[\"']?\\s*[:=]\\s*)"
-              + "(?:\"[^\"]*\"?|'[^']*'?|[^\\s,;&{}\\[\\]]+)");
+          "(?i)((?:pass(?:word|wd|phrase)?|pwd|secret|token|credentials?|api_?-?key|private_?-?key)"
+              + "(?:[\"']?\\s*[:=]\\s*| (?=[a-z]\\S*[0-9])))"
+              + ANY_VALUE);
 
   /** The password in an address, as in {@code postgres://app:hunter2@db}, and that of a header. */
   private static final Pattern CREDENTIALS =

@@ -136,7 +136,7 @@ public record Problem(
   }
 
   /** Returns what stays the same while numbers, reasons and nodes change. */
-  String identity() {
+  public String identity() {
     return kind + " " + (about.isEmpty() ? text : about);
   }
 

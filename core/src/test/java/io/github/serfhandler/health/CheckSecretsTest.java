@@ -107,6 +107,8 @@ class CheckSecretsTest {
           500 Error: {"api_key": "hunt | 500 Error: {"api_key": *** | 500 Error: {"api_key": ***
           500 Error: no postgres://app:p@ss@db1/shop | 500 Error: no postgres://app:***@db1/shop | 500 Error: no postgres://app:***@db1/shop
           502 Error: sent Bearer eyJhbGci.x-y to http://a:80/ | 502 Error: sent Bearer *** to http://a:80/ | 502 Error: sent Bearer *** to http://a:80/
+          500 Error: {"keys":["a1"],"msg":"a \\"b2\\" c"} | 500 Error: {"keys":["a1"],"msg":"a \\"b2\\" c"} | 500 Error: {"keys":***,"msg":***}
+          500 Error: password hunter2 fails, password expired | 500 Error: password *** fails, password expired | 500 Error: password *** fails, password expired
           503 Service Unavailable: the database db1:5432 is down | 503 Service Unavailable: the database db1:5432 is down | 503 Service Unavailable: the database db1:5432 is down
           """)
   void hidesValuesOfAnAnswer(String answer, String here, String elsewhere) {

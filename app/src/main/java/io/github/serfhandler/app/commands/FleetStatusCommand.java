@@ -124,11 +124,15 @@ final class FleetStatusCommand {
     return ExitStatus.DONE;
   }
 
-  /** Returns what a problem says of each node: one after the other may restart. */
+  /**
+   * Returns what a problem is about on each node: one after the other may restart. One that gets
+   * worse has another text, and lasts nevertheless.
+   */
   private static List<String> sightings(Problem problem) {
-    return problem.nodes().isEmpty()
-        ? List.of(problem.text())
-        : problem.nodes().stream().map(node -> node + ": " + problem.text()).toList();
+    String what = problem.identity();
+    return problem.nodes().isEmpty() || problem.kind() == Kind.SERVICE
+        ? List.of(what)
+        : problem.nodes().stream().map(node -> node + ": " + what).toList();
   }
 
   /** Returns the last report, when all has been well for a while, or the time is over. */
