@@ -8,6 +8,9 @@ import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.eclipse.jetty.http.HttpHeader;
@@ -22,13 +25,26 @@ import org.jspecify.annotations.Nullable;
  * it the token. The proof is the HMAC of the path with a number that each process chooses, so it is
  * worth nothing for the next process. A rejected request gets this number. The answer to a proof
  * has one as well, so the page does not believe the other program either.
+ *
+ * <p>Behind a proxy the page proves the path that it sees, as {@code /cluster/data/state}, and the
+ * Referer says that {@code /cluster/} stands for {@code /ui/}. Anybody can write a Referer, so this
+ * holds only for the page's data, and only the folder is replaced: a proof that somebody has caught
+ * opens no other request.
  */
 final class ApiToken {
   /** The header with the number for a proof. */
   static final String CHALLENGE = "X-Serf-Handler-Challenge";
 
-  /** The header of an answer with the proof that this process knows the token. */
-  static final String ANSWER_PROOF = "X-Serf-Handler-Proof";
+  /**
+   * The header with the proof of a request or an answer. {@code Authorization: Proof} counts too,
+   * but a browser needs that header for the password of a proxy.
+   */
+  private static final String PROOF_HEADER = "X-Serf-Handler-Proof";
+
+  private static final String PAGE = "/ui/";
+
+  /** The beginning of a URL, up to the last slash of its path. */
+  private static final Pattern FOLDER = Pattern.compile("https?://[^/?#]*+([^?#]*/)");
 
   private static final String BEARER = "Bearer ";
   private static final String PROOF = "Proof ";
@@ -50,13 +66,12 @@ final class ApiToken {
   }
 
   boolean isIn(Request request, Map<String, List<String>> query) {
-    String authorization = request.getHeaders().get(HttpHeader.AUTHORIZATION);
-    if (after(PROOF, authorization) != null) {
-      return hasProof(request);
+    if (sentProof(request) != null) {
+      return provenPath(request).isPresent();
     }
     String sent = request.getHeaders().get("X-Consul-Token");
     if (sent == null) {
-      sent = after(BEARER, authorization);
+      sent = after(BEARER, request.getHeaders().get(HttpHeader.AUTHORIZATION));
     }
     if (sent == null && query.containsKey("token")) {
       sent = query.get("token").get(0);
@@ -64,18 +79,40 @@ final class ApiToken {
     return sent != null && MessageDigest.isEqual(sent.getBytes(UTF_8), token);
   }
 
-  private boolean hasProof(Request request) {
-    String proof = after(PROOF, request.getHeaders().get(HttpHeader.AUTHORIZATION));
-    return proof != null
-        && MessageDigest.isEqual(
-            proof.getBytes(UTF_8), proof(request.getHttpURI().getPathQuery()).getBytes(UTF_8));
+  private static @Nullable String sentProof(Request request) {
+    String sent = request.getHeaders().get(PROOF_HEADER);
+    return sent != null ? sent : after(PROOF, request.getHeaders().get(HttpHeader.AUTHORIZATION));
+  }
+
+  /** Returns the path with its query for which a request has a right proof. */
+  private Optional<String> provenPath(Request request) {
+    String sent = sentProof(request);
+    if (sent == null) {
+      return Optional.empty();
+    }
+    return paths(request).stream()
+        .filter(path -> MessageDigest.isEqual(sent.getBytes(UTF_8), proof(path).getBytes(UTF_8)))
+        .findFirst();
+  }
+
+  /** Returns the path of a request, and the one that a browser in front of a proxy has used. */
+  private static List<String> paths(Request request) {
+    String path = request.getHttpURI().getPathQuery();
+    String referer = request.getHeaders().get(HttpHeader.REFERER);
+    if (referer != null && path.startsWith(PAGE + "data/")) {
+      Matcher folder = FOLDER.matcher(referer);
+      if (folder.lookingAt()) {
+        return List.of(path, folder.group(1) + path.substring(PAGE.length()));
+      }
+    }
+    return List.of(path);
   }
 
   /** Returns the headers of an answer: a proof for a request that has one. */
   Map<String, String> answer(Request request) {
-    return hasProof(request)
-        ? Map.of(ANSWER_PROOF, proof("answer\n" + request.getHttpURI().getPathQuery()))
-        : Map.of();
+    return provenPath(request)
+        .map(path -> Map.of(PROOF_HEADER, proof("answer\n" + path)))
+        .orElse(Map.of());
   }
 
   private static @Nullable String after(String scheme, @Nullable String authorization) {

@@ -105,6 +105,8 @@ public final class HttpServer implements AutoCloseable {
   /** Responses that need not be counted, as the number of connections is limited. */
   private static final int SMALL_BYTES = 16 * 1024;
 
+  private static final Pattern PARENT = Pattern.compile("/\\.\\.(/|$)");
+
   private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|\\[.*]");
 
   /**
@@ -441,9 +443,13 @@ public final class HttpServer implements AutoCloseable {
     private CompletableFuture<ServerResponse> answer(Request request) {
       String path = request.getHttpURI().getDecodedPath();
       Map<String, List<String>> query = query(request);
+      // A proxy that lets only /ui/ pass may not see that /ui/../v1/ is another path.
+      if (PARENT.matcher(request.getHttpURI().getPath()).find()) {
+        throw new HttpException(400, "the path has the segment '..'; send it without");
+      }
       Route route = route(request.getMethod(), path);
       Sender sender = sender(request, query);
-      checkSource(request);
+      checkSource(request, route.open() && path.endsWith(".js"));
       if (!route.open() && token != null && !sender.allowed()) {
         throw new HttpException(
             403, "this needs the token of the API, in the header X-Consul-Token");
@@ -532,7 +538,13 @@ public final class HttpServer implements AutoCloseable {
         entry = routes.lowerEntry(entry.getKey());
       }
       if (entry == null) {
-        throw new HttpException(404, "there is nothing at this path");
+        boolean hasPrefix = path.contains("/ui/") || path.endsWith("/ui");
+        throw new HttpException(
+            404,
+            "there is nothing at this path"
+                + (hasPrefix
+                    ? "; the dashboard is at /ui/, so a proxy must remove its prefix"
+                    : ""));
       }
       Route route = entry.getValue().get(method.equals("HEAD") ? "GET" : method);
       if (route == null) {
@@ -563,8 +575,11 @@ public final class HttpServer implements AutoCloseable {
      * Rejects what a foreign web page has sent through the browser of a user on this machine. A
      * page can also reach this port under a name of its own, so without a token only names count
      * that no foreign page can have. It cannot reach a Unix socket.
+     *
+     * @param isScript whether it asks for a script that needs no token. Browsers request modules
+     *     with the page's origin, and behind a proxy that is not the host that arrives here
      */
-    private void checkSource(Request request) {
+    private void checkSource(Request request, boolean isScript) {
       boolean isLocal = connection(request) instanceof SocketConnector.Connection;
       if (tls != null && !request.isSecure() && !isLocal) {
         throw new HttpException(400, "this port needs https");
@@ -576,7 +591,9 @@ public final class HttpServer implements AutoCloseable {
           "cross-site".equals(headers.get("Sec-Fetch-Site"))
               && !"navigate".equals(headers.get("Sec-Fetch-Mode"));
       if (isEmbedded
-          || (origin != null && !origin.endsWith("://" + headers.get(HttpHeader.HOST)))) {
+          || (origin != null
+              && !isScript
+              && !origin.endsWith("://" + headers.get(HttpHeader.HOST)))) {
         throw new HttpException(403, "requests of other web pages are not allowed");
       }
       String host = Request.getServerName(request);
@@ -587,7 +604,9 @@ public final class HttpServer implements AutoCloseable {
           && host.indexOf('.') >= 0
           && !host.endsWith(".localhost")) {
         throw new HttpException(
-            403, "unknown host name; use localhost or an IP address, or set a token");
+            403,
+            "unknown host name; use localhost or an IP address, or set a token (api.token_file),"
+                + " as a proxy in front of this port needs anyway");
       }
     }
 
@@ -671,7 +690,9 @@ public final class HttpServer implements AutoCloseable {
             ServerResponse.text(rejected.status(), String.valueOf(rejected.getMessage()));
         return token == null || rejected.status() != 403
             ? answer
-            : answer.with(Map.of(ApiToken.CHALLENGE, token.challenge()));
+            : answer.with(
+                // A proxy's cache would give it to the next request too, which has the token.
+                Map.of(ApiToken.CHALLENGE, token.challenge(), "Cache-Control", "no-store"));
       }
       log.log(
           Level.ERROR, "internal error in a request to " + request.getHttpURI().getPath(), cause);

@@ -21,8 +21,6 @@ import io.github.serfhandler.util.WorkerThread;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
@@ -99,8 +97,8 @@ public final class Dashboard implements AutoCloseable {
 
   /** Adds the page, which needs no token, and its data. */
   public void addTo(HttpServer server) {
-    server.openRoute("GET", "/", request -> redirect());
-    server.openRoute("GET", "/ui", request -> redirect());
+    server.openRoute("GET", "/", request -> files.enter(request, "start.html"));
+    server.openRoute("GET", "/ui", request -> files.enter(request, "index.html"));
     server.openRoute("GET", StaticFiles.FOLDER, files::get);
     server.route("GET", "/ui/data/state", request -> state.await(BlockingQuery.of(request)));
     server.route(
@@ -164,11 +162,6 @@ public final class Dashboard implements AutoCloseable {
         throw new HttpException(503, "too many requests for details; try again later");
       }
     };
-  }
-
-  private static CompletionStage<ServerResponse> redirect() {
-    Map<String, String> headers = Map.of("Location", StaticFiles.FOLDER);
-    return new ServerResponse(302, "text/plain", headers, new byte[0]).now();
   }
 
   /** Shows a snapshot from now on. Does not wait. */

@@ -1,17 +1,23 @@
 package io.github.serfhandler.ui;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.github.serfhandler.http.HttpException;
 import io.github.serfhandler.http.ServerRequest;
 import io.github.serfhandler.http.ServerResponse;
+import io.github.serfhandler.util.Sha256;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 
 /** The files of the web page, each loaded when it is first requested. Thread-safe. */
@@ -29,6 +35,7 @@ final class StaticFiles {
   private static final Map<String, String> TYPES =
       Map.of(
           "index.html", "text/html; charset=utf-8",
+          "start.html", "text/html; charset=utf-8",
           "dashboard.css", "text/css; charset=utf-8",
           "icon.svg", "image/svg+xml");
 
@@ -54,16 +61,32 @@ final class StaticFiles {
    * one.
    */
   private static final String POLICY =
-      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
+      "default-src 'none'; script-src 'self'%s; style-src 'self'; img-src 'self'; connect-src 'self';"
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
           + " require-trusted-types-for 'script'; trusted-types 'none'";
+
+  /** A script inside a page, which runs before the page knows where its files are. */
+  private static final Pattern INLINE_SCRIPT = Pattern.compile("<script>(.*)</script>");
 
   private final Map<String, ServerResponse> responses = new ConcurrentHashMap<>();
 
   /** Answers a request for a file. */
   CompletionStage<ServerResponse> get(ServerRequest request) {
     String path = request.path().substring(FOLDER.length());
-    String name = path.isEmpty() ? "index.html" : path;
+    return file(request, path.isEmpty() ? "index.html" : path);
+  }
+
+  /**
+   * Leads from an address above the folder to the page. A browser gets a page that does so: only it
+   * knows the path that a proxy has replaced, and whether that ends with a slash.
+   */
+  CompletionStage<ServerResponse> enter(ServerRequest request, String page) {
+    return request.header("Accept").orElse("").startsWith("text/html,application/xhtml+xml")
+        ? file(request, page)
+        : new ServerResponse(302, "text/plain", Map.of("Location", "ui/"), new byte[0]).now();
+  }
+
+  private CompletionStage<ServerResponse> file(ServerRequest request, String name) {
     String type = SCRIPTS.contains(name) ? "text/javascript; charset=utf-8" : TYPES.get(name);
     if (type == null) {
       throw new HttpException(404, "there is nothing at this path");
@@ -92,10 +115,22 @@ final class StaticFiles {
       checksum.update(content);
       Map<String, String> headers = new HashMap<>(HEADERS);
       headers.put("ETag", "W/\"" + Long.toHexString(checksum.getValue()) + '"');
-      headers.put("Content-Security-Policy", POLICY);
+      headers.put(
+          "Content-Security-Policy",
+          POLICY.formatted(name.endsWith(".html") ? inlineScript(content) : ""));
       return new ServerResponse(200, type, headers, content);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Returns what allows the inline script of a page, and no other one. */
+  private static String inlineScript(byte[] page) {
+    Matcher script = INLINE_SCRIPT.matcher(new String(page, UTF_8));
+    if (!script.find()) {
+      return "";
+    }
+    byte[] hash = Sha256.of(script.group(1).getBytes(UTF_8));
+    return " 'sha256-" + Base64.getEncoder().encodeToString(hash) + "'";
   }
 }

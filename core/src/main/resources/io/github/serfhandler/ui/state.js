@@ -36,8 +36,9 @@ let challenge = '' // For proofs; each process of serf-handler has its own.
 /** Returns the HMAC of a text with the token. */
 async function proof(text) {
   const bytes = text => new TextEncoder().encode(text)
+  const signed = bytes(`${challenge}\n${text}`)
   const key = await crypto.subtle.importKey('raw', bytes(token), { name: 'HMAC', hash: 'SHA-256' }, false, ['sign'])
-  const mac = new Uint8Array(await crypto.subtle.sign('HMAC', key, bytes(`${challenge}\n${text}`)))
+  const mac = new Uint8Array(await crypto.subtle.sign('HMAC', key, signed))
   return Array.from(mac, byte => byte.toString(16).padStart(2, '0')).join('')
 }
 
@@ -46,8 +47,10 @@ async function request(url, signal) {
   if (!token) return fetch(url, { signal })
   if (!globalThis.crypto?.subtle) return fetch(url, { headers: { 'X-Consul-Token': token }, signal }) // Neither https nor this machine.
   const path = url.pathname + url.search
-  const response = await fetch(url, { headers: { Authorization: 'Proof ' + (await proof(path)) }, signal })
-  if (response.ok && response.headers.get('X-Serf-Handler-Proof') !== (await proof(`answer\n${path}`))) {
+  const [sent, expected] = await Promise.all([proof(path), proof(`answer\n${path}`)])
+  // The Referer tells the server under which path a proxy shows it.
+  const response = await fetch(url, { headers: { 'X-Serf-Handler-Proof': sent }, referrerPolicy: 'same-origin', signal })
+  if (response.ok && response.headers.get('X-Serf-Handler-Proof') !== expected) {
     throw Object.assign(new Error('Another program answers at this address, or the API has no token any more; then load the page again'), { status: 502 })
   }
   return response
@@ -58,20 +61,23 @@ async function request(url, signal) {
  * takes 16 s and more.
  */
 export async function get(path, timeoutSeconds = MAX_TIMEOUT_SECONDS) {
-  const url = new URL('data/' + path, document.baseURI)
+  const url = new URL('data/' + path, location.origin + location.pathname) // Without a proxy's password, which fetch refuses.
   const signal = AbortSignal.timeout(timeoutSeconds * 1000)
+  let used = challenge
   let response = await request(url, signal)
-  const next = response.headers.get('X-Serf-Handler-Challenge')
-  if (response.status === 403 && token && next && next !== challenge) {
-    challenge = next
+  const asked = () => response.headers.get('X-Serf-Handler-Challenge')
+  if (token && asked() && asked() !== used) {
+    used = challenge = asked()
     response = await request(url, signal)
   }
-  if (!response.ok) {
-    const error = new Error((await response.text()).trim())
-    error.status = response.status
-    throw error
+  if (response.ok) return response.json()
+  const { status } = response
+  if (token && asked() && asked() !== used) {
+    throw Object.assign(new Error('Several nodes answer at this address; let the proxy use only one'), { status })
   }
-  return response.json()
+  const isText = response.headers.get('Content-Type')?.startsWith('text/plain')
+  const reason = isText ? (await response.text()).trim() : `The proxy in front of serf-handler answers ${status}`
+  throw Object.assign(new Error(reason), { status, needsToken: Boolean(asked()) })
 }
 
 /** Keeps the state current; calls `changed` after each change. */
@@ -89,7 +95,7 @@ export async function follow(changed) {
         changed()
       }
     } catch (error) {
-      if (error.status === 403) {
+      if (error.needsToken) {
         state.needsToken = token ? 'wrong' : 'missing'
         changed()
         await new Promise(resolve => addEventListener('token', resolve, { once: true }))

@@ -14,10 +14,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Requests that prove that they know the token, as the dashboard does. */
 class ApiTokenTest {
@@ -29,15 +32,21 @@ class ApiTokenTest {
         new HttpServer(
             new HttpServer.Options(anyPort, Optional.of(TOKEN), 100), new RecordingLog());
     server.route("GET", "/data/", request -> ServerResponse.text(200, "secret").now());
+    server.route("GET", "/ui/data/", request -> ServerResponse.text(200, "secret").now());
+    server.route("GET", "/v1/", request -> ServerResponse.text(200, "secret").now());
     server.start();
     return server;
   }
 
   private static HttpResponse<String> get(HttpServer server, String path, String authorization)
       throws Exception {
+    return send(server, path, "Authorization", authorization);
+  }
+
+  private static HttpResponse<String> send(HttpServer server, String path, String... headers)
+      throws Exception {
     URI uri = URI.create("http://127.0.0.1:" + server.address().getPort() + path);
-    HttpRequest request =
-        HttpRequest.newBuilder(uri).header("Authorization", authorization).build();
+    HttpRequest request = HttpRequest.newBuilder(uri).headers(headers).build();
     return HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
   }
 
@@ -55,6 +64,7 @@ class ApiTokenTest {
       String path = "/data/node?name=a%2Fb&index=5";
       HttpResponse<String> rejected = get(server, path, "Proof ");
       assertThat(rejected.statusCode()).isEqualTo(403);
+      assertThat(rejected.headers().firstValue("Cache-Control")).contains("no-store");
       String challenge = rejected.headers().firstValue("X-Serf-Handler-Challenge").orElseThrow();
       String proof = proof(challenge, path);
       HttpResponse<String> answer = get(server, path, proof);
@@ -66,6 +76,41 @@ class ApiTokenTest {
       HttpResponse<String> other = get(next, path, "Bearer " + TOKEN);
       assertThat(other.statusCode()).isEqualTo(200);
       assertThat(other.headers().firstValue("X-Serf-Handler-Proof")).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "/cluster/data/state?a=1, https://tools.example/cluster/, /ui/data/state?a=1, 200",
+    "/a/b/data/state, https://tools.example:8443/a/b/index.html?from=/x/, /ui/data/state, 200",
+    "/data/state, https://cluster.example/, /ui/data/state, 200",
+    "/ui/data/state, no URL, /ui/data/state, 200",
+    "/cluster/data/state, https://tools.example/other/, /ui/data/state, 403",
+    "/cluster/data/state, https://tools.example/cluster/, /ui/data/config, 403",
+    "/kv/data/state, https://tools.example/, /v1/kv/data/state, 403",
+    "/cluster/data/state, https://tools.example/cluster/, /v1/data/state, 403",
+    "/ui/data/node?n=/data/config, https://tools.example/ui/data/node?n=/, /ui/data/config, 403"
+  })
+  void acceptsAProofForThePathInFrontOfAProxy(String proven, String page, String path, int status)
+      throws Exception {
+    try (HttpServer server = start()) {
+      String challenge =
+          get(server, path, "Proof ").headers().firstValue(ApiToken.CHALLENGE).orElseThrow();
+      String proof = proof(challenge, proven).substring("Proof ".length());
+      HttpResponse<String> answer =
+          send(
+              server,
+              path,
+              "X-Serf-Handler-Proof",
+              proof,
+              "Referer",
+              page,
+              "Authorization",
+              "Basic YTpi");
+      assertThat(answer.statusCode()).isEqualTo(status);
+      assertThat(answer.headers().allValues("X-Serf-Handler-Proof"))
+          .map(value -> "Proof " + value)
+          .isEqualTo(status == 200 ? List.of(proof(challenge, "answer\n" + proven)) : List.of());
     }
   }
 

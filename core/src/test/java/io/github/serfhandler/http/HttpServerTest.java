@@ -43,6 +43,7 @@ class HttpServerTest {
     server.route(
         "GET", "/fault", request -> CompletableFuture.failedFuture(new Error("on purpose")));
     server.route("GET", "/long", request -> text("0123456789".repeat(200)));
+    server.openRoute("GET", "/ui/", request -> text("a file"));
     server.openRoute("GET", "/health/live", request -> text("ok"));
     server.openRoute("GET", "/", request -> text(String.valueOf(request.header("accept"))));
     server.start();
@@ -142,6 +143,28 @@ class HttpServerTest {
     for (String host : new String[] {"127.0.0.1:8500", "[::1]:8500", "localhost", "agent:8500"}) {
       assertThat(get(server, "/v1/kv/a", "Host: " + host)).startsWith("HTTP/1.1 200 ");
     }
+  }
+
+  @Test
+  void servesOnlyScriptsOfTheDashboardToTheOriginOfAProxy() throws IOException {
+    String[] headers = {"Host: 127.0.0.1:8500", "Origin: https://tools.example"};
+    assertThat(get(server, "/ui/state.js", headers)).startsWith("HTTP/1.1 200 ");
+    assertThat(get(server, "/v1/kv/state.js", headers)).startsWith("HTTP/1.1 403 ");
+    assertThat(get(server, "/health/live", headers)).startsWith("HTTP/1.1 403 ");
+    assertThat(get(server, "/ui/state.js", "Host: localhost", "Sec-Fetch-Site: cross-site"))
+        .startsWith("HTTP/1.1 403 ");
+    assertThat(get(server, "/ui/state.js", "Host: tools.example", "X-Forwarded-Host: localhost"))
+        .startsWith("HTTP/1.1 403 ")
+        .contains("api.token_file");
+  }
+
+  @Test
+  void leavesNoFolderThatAProxyLetsPass() throws IOException {
+    for (String up : new String[] {"../", "./../", "%2e%2e/", ".%2E/", "..;a/", "..%2F"}) {
+      assertThat(get(server, "/ui/" + up + "v1/kv/a")).as(up).doesNotContain("/v1/kv/a{}");
+    }
+    assertThat(get(server, "/v1/kv/a..b/..c")).contains("/v1/kv/a..b/..c{}");
+    assertThat(get(guarded, "/cluster/ui/")).contains("a proxy must remove its prefix");
   }
 
   @Test

@@ -220,7 +220,7 @@ class DashboardTest {
     assertThat(plain.headers().firstValue("X-Content-Type-Options")).contains("nosniff");
     assertThat(plain.headers().firstValue("Referrer-Policy")).contains("no-referrer");
     assertThat(plain.headers().firstValue("Content-Security-Policy").orElseThrow())
-        .startsWith("default-src 'none'; script-src 'self';")
+        .matches("default-src 'none'; script-src 'self'( 'sha256-[^' ]+')?;.*")
         .doesNotContain("unsafe");
 
     String tag = plain.headers().firstValue("ETag").orElseThrow();
@@ -230,8 +230,8 @@ class DashboardTest {
 
   @Test
   void redirectsToThePageAndServesNothingElse() throws Exception {
-    assertThat(get("/").headers().firstValue("Location")).contains("/ui/");
-    assertThat(get("/ui").headers().firstValue("Location")).contains("/ui/");
+    assertThat(get("/").headers().firstValue("Location")).contains("ui/");
+    assertThat(get("/ui").headers().firstValue("Location")).contains("ui/");
     assertThat(get("/ui/preact/LICENSE").statusCode()).isEqualTo(404);
     assertThat(get("/ui/..%2Fui%2FDashboard.class").statusCode()).isEqualTo(404);
     assertThat(get("/ui/..%2Fui%2Findex.html").statusCode()).isEqualTo(404);

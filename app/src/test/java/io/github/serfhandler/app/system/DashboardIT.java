@@ -619,9 +619,9 @@ class DashboardIT {
   }
 
   @Test
-  void asksForTheToken() {
+  void asksForTheTokenAlsoBehindProxies() throws IOException {
     try (FakeAgent fake = FakeAgent.start()) {
-      open(fake.rpcAddr(), "--api-token=open sesame");
+      PackagedProgram agent = open(fake.rpcAddr(), "--api-token=open sesame");
       browser.awaitText("Token of the API");
       browser.type("#token", "wrong\n");
       browser.awaitText("This token is not valid");
@@ -631,6 +631,16 @@ class DashboardIT {
       // Who takes the port while serf-handler restarts has the same storage.
       assertThat(browser.eval("JSON.stringify({...sessionStorage, ...localStorage})"))
           .doesNotContain("sesame");
+
+      for (String page : DashboardProxies.start(agents, temp, port)) {
+        browser.open(page + "#node/fake");
+        browser.awaitText("Token of the API");
+        browser.type("#token", "open sesame\n");
+        browser.awaitText("All is well", "Address");
+        assertThat(browser.eval("location.pathname")).isEqualTo("/cluster/");
+      }
+      assertThat(agent.terminate()).isZero();
+      browser.awaitText("The proxy in front of serf-handler answers 503");
     }
   }
 
