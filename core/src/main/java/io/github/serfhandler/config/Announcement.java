@@ -11,9 +11,15 @@ import java.util.Optional;
  * @param size length of the content in canonical form, in bytes
  * @param signature the signature of the {@link Update}
  * @param holder the node that has the content, 1 to 128 characters
+ * @param authorship that of the {@link Update}
  */
 public record Announcement(
-    Key key, Version version, long size, Optional<String> signature, String holder) {
+    Key key,
+    Version version,
+    long size,
+    Optional<String> signature,
+    String holder,
+    Authorship authorship) {
   private static final int MAX_HOLDER = 128;
 
   public Announcement {
@@ -29,6 +35,12 @@ public record Announcement(
     if (holder.isEmpty() || holder.length() > MAX_HOLDER) {
       throw new RejectedException("f is not the name of a node");
     }
+  }
+
+  /** Creates one whose author is not known. */
+  public Announcement(
+      Key key, Version version, long size, Optional<String> signature, String holder) {
+    this(key, version, size, signature, holder, Authorship.UNKNOWN);
   }
 
   @Override

@@ -13,7 +13,9 @@ public enum ConfigEvent {
   /** Asks what a node has, see {@link ConfigStatus}; only a query. */
   STATUS("config_status"),
   /** Lends a version to some nodes before it is published; only a query. */
-  TURN("config_turn");
+  TURN("config_turn"),
+  /** Asks what an update would do, see {@link Preview}; only a query. */
+  PREVIEW("config_preview");
 
   private final String wireName;
 

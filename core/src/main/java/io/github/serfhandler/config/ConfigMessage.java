@@ -14,10 +14,11 @@ import java.util.Optional;
  * {"p": "product1", "k": "security", "v": 12, "c": {"user": "myUser"}, "s": "SIGNATURE"}
  * }</pre>
  *
- * <p>Optional members are {@code s} (signature), {@code q} (no answer wanted), {@code e} (the
- * answer shall say which effects are not done) and {@code o} (the key belongs to a followed store).
- * {@code config_deleted} has no {@code c}; {@code config_announced} has {@code h}, {@code n} and
- * {@code f} instead, see {@link Announcement}. Unknown members are ignored.
+ * <p>Optional members are {@code s} (signature), {@code by} and {@code why} ({@link Authorship}),
+ * {@code q} (no answer wanted), {@code e} (the answer shall say which effects are not done) and
+ * {@code o} (the key belongs to a followed store). {@code config_deleted} has no {@code c}; {@code
+ * config_announced} has {@code h}, {@code n} and {@code f} instead, see {@link Announcement}.
+ * Unknown members are ignored.
  *
  * <p>{@link #parse} checks only the product: a node ignores messages of other products whatever
  * they contain.
@@ -65,7 +66,8 @@ public final class ConfigMessage {
 
   /** Returns the payload of a query whose answers can be {@link #PENDING}. */
   public static byte[] withEffects(Update update) {
-    JsonObject.Builder message = members(update.key(), update.version(), update.signature());
+    JsonObject.Builder message =
+        update.authorship().addTo(members(update.key(), update.version(), update.signature()));
     update.content().ifPresent(content -> message.put("c", content));
     return message.put(WITH_EFFECTS, true).build().compact().getBytes(StandardCharsets.UTF_8);
   }
@@ -77,7 +79,8 @@ public final class ConfigMessage {
    * @param fromStore whether the key belongs to a followed store
    */
   public static byte[] of(Update update, boolean wantsAnswer, boolean fromStore) {
-    JsonObject.Builder message = members(update.key(), update.version(), update.signature());
+    JsonObject.Builder message =
+        update.authorship().addTo(members(update.key(), update.version(), update.signature()));
     if (update.content().isPresent()) {
       message.put("c", update.content().get());
     }
@@ -92,13 +95,42 @@ public final class ConfigMessage {
 
   /** Returns the payload of {@code config_announced}. */
   public static byte[] of(Announcement announcement) {
-    return members(announcement.key(), announcement.version(), announcement.signature())
+    return announcement
+        .authorship()
+        .addTo(members(announcement.key(), announcement.version(), announcement.signature()))
         .put("h", announcement.version().sha256())
         .put("n", announcement.size())
         .put("f", announcement.holder())
         .build()
         .compact()
         .getBytes(StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Returns the payload of {@code config_preview}. It has the hash {@code h}, which is empty for a
+   * deletion, and the content only if there is room.
+   *
+   * @param signature over {@link Preview#SIGNED_TEXT}, so that nobody can publish with it
+   */
+  public static byte[] ofPreview(Update update, Optional<String> signature, boolean withContent) {
+    JsonObject.Builder message = members(update.key(), update.version(), signature);
+    if (withContent && update.content().isPresent()) {
+      message.put("c", update.content().get());
+    } else {
+      message.put("h", update.version().sha256());
+    }
+    return message.build().compact().getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Returns what a {@code config_preview} would do to this replica. */
+  public Preview preview(Replica replica) throws InterruptedException {
+    if (members.member("c").isPresent()) {
+      Update update = update();
+      return replica.preview(update.key(), update.version(), signature(), Optional.of(update));
+    }
+    String hash = text("h", members);
+    Version version = new Version(Update.number("v", members), hash.isEmpty(), hash);
+    return replica.preview(key(), version, signature(), Optional.empty());
   }
 
   private static JsonObject.Builder members(Key key, Version version, Optional<String> signature) {
@@ -141,12 +173,14 @@ public final class ConfigMessage {
     if (!(content instanceof JsonObject object)) {
       throw new RejectedException("c is not an object");
     }
-    return Update.of(key, number, object).withSignature(signature());
+    return Update.of(key, number, object).withSignature(signature()).with(Authorship.of(members));
   }
 
   /** Returns the deletion of a {@code config_deleted}. */
   public Update deletion() {
-    return Update.ofDeletion(key(), Update.number("v", members)).withSignature(signature());
+    return Update.ofDeletion(key(), Update.number("v", members))
+        .withSignature(signature())
+        .with(Authorship.of(members));
   }
 
   /** Returns the content of a {@code config_announced}. */
@@ -154,7 +188,8 @@ public final class ConfigMessage {
     Key key = key();
     Version version = new Version(Update.number("v", members), false, text("h", members));
     long size = Update.number("n", members);
-    return new Announcement(key, version, size, signature(), text("f", members));
+    return new Announcement(
+        key, version, size, signature(), text("f", members), Authorship.of(members));
   }
 
   /** Returns the key. */

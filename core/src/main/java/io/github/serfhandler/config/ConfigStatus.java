@@ -23,13 +23,16 @@ import java.util.function.Function;
  * @param fleet the {@link FleetIdentity} for signatures; empty if the node accepts any
  * @param isRolling whether the node wants changes of the key in turns; it has this also if it does
  *     not know the key
+ * @param isEarlier whether the node knows neither {@link Authorship} nor {@link Preview}; only in
+ *     an answer about a key
  */
 public record ConfigStatus(
     List<ProductStatus> products,
     boolean more,
     Optional<KeyStatus> key,
     Optional<String> fleet,
-    boolean isRolling) {
+    boolean isRolling,
+    boolean isEarlier) {
   /** In the place of a drift: the node knows the key, and could not fetch any version of it yet. */
   static final String MISSING = "missing";
 
@@ -43,6 +46,16 @@ public record ConfigStatus(
 
   public ConfigStatus {
     products = List.copyOf(products);
+  }
+
+  /** The status on a node with this version of the program. */
+  public ConfigStatus(
+      List<ProductStatus> products,
+      boolean more,
+      Optional<KeyStatus> key,
+      Optional<String> fleet,
+      boolean isRolling) {
+    this(products, more, key, fleet, isRolling, false);
   }
 
   /** The status on a node that takes changes in any way. */
@@ -187,20 +200,20 @@ public record ConfigStatus(
    */
   public ConfigStatus knowing(Version known) {
     return new ConfigStatus(
-        products, more, key.map(status -> status.knowing(known)), fleet, isRolling);
+        products, more, key.map(status -> status.knowing(known)), fleet, isRolling, isEarlier);
   }
 
   /** Returns the payload of the answer, without the products that have no room. */
   public byte[] payload() {
-    return payload(ConfigStatus::json);
+    return payload(ConfigStatus::json, isEarlier);
   }
 
   /** Returns the payload of the answer to a question of the first format. */
   byte[] firstPayload() {
-    return payload(FirstStatusFormat::json);
+    return payload(FirstStatusFormat::json, /* asEarlier= */ true);
   }
 
-  private byte[] payload(Function<KeyStatus, JsonObject> keyFormat) {
+  private byte[] payload(Function<KeyStatus, JsonObject> keyFormat, boolean asEarlier) {
     List<JsonValue> rows = new ArrayList<>();
     int room = MAX_PRODUCTS_BYTES;
     for (ProductStatus status : products) {
@@ -229,6 +242,9 @@ public record ConfigStatus(
     }
     if (isRolling) {
       object.put("r", true);
+    }
+    if (products.isEmpty() && !asEarlier) {
+      object.put("n", 1);
     }
     return object.build().compact().getBytes(StandardCharsets.UTF_8);
   }
@@ -297,7 +313,8 @@ public record ConfigStatus(
           object.member("more").isPresent(),
           object.member("key").map(value -> key(value.asObject())),
           text("f", object).filter(FleetIdentity::isValid),
-          object.member("r").isPresent());
+          object.member("r").isPresent(),
+          products.isEmpty() && object.member("n").isEmpty());
     } catch (JsonException | ArithmeticException e) {
       throw new RejectedException("not a status: " + e.getMessage());
     }

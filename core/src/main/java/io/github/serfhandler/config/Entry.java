@@ -11,6 +11,7 @@ import java.util.Optional;
  * @param signature the signature of the {@link Update}; empty if it is not signed
  * @param size length of the content in canonical form, in bytes; 0 if deleted
  * @param order the order of the members, see {@link Update#order}
+ * @param authorship who has published it, and why; only shown to users
  */
 public record Entry(
     Version version,
@@ -18,13 +19,14 @@ public record Entry(
     String origin,
     Optional<String> signature,
     int size,
-    String order) {
+    String order,
+    Authorship authorship) {
   /** Start of the origin of versions that come from a followed store. */
   public static final String STORE = "store: ";
 
   /** Creates an entry of a content whose members are in the order of their names. */
   public Entry(Version version, String time, String origin, Optional<String> signature, int size) {
-    this(version, time, origin, signature, size, "");
+    this(version, time, origin, signature, size, "", Authorship.UNKNOWN);
   }
 
   /** Returns whether an update has the same content in the same order. */

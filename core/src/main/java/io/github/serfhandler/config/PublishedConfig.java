@@ -1,7 +1,9 @@
 package io.github.serfhandler.config;
 
 import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.util.FileFingerprint;
@@ -23,6 +25,7 @@ public final class PublishedConfig {
   private final List<ConfigFiles> directories = new ArrayList<>();
   private final Map<Path, FileFingerprint> read = new ConcurrentHashMap<>();
   private final Set<String> used = ConcurrentHashMap.newKeySet();
+  private final Map<String, List<String>> listed = new ConcurrentHashMap<>();
 
   /**
    * Reads from configuration directories.
@@ -44,6 +47,7 @@ public final class PublishedConfig {
   public void begin() {
     read.clear();
     used.clear();
+    listed.clear();
   }
 
   /**
@@ -108,7 +112,30 @@ public final class PublishedConfig {
     return false;
   }
 
-  /** Returns the keys that the current reading has asked for, as {@code PRODUCT/KEY}. */
+  /** Returns the names of the keys of a product, sorted; without the metadata of services. */
+  public List<String> keys(String product) {
+    if (!NameRules.isLegal(product)) {
+      return List.of();
+    }
+    List<String> names = listed.computeIfAbsent(product, this::list);
+    used.add(product + "/*");
+    names.forEach(name -> used.add(product + "/" + name));
+    return names;
+  }
+
+  private List<String> list(String product) {
+    return directories.stream()
+        .flatMap(files -> files.namesOfFiles(product).stream())
+        .filter(name -> !name.startsWith(SharedMetadata.KEY_PREFIX))
+        .distinct()
+        .sorted(NaturalOrder.INSTANCE)
+        .toList();
+  }
+
+  /**
+   * Returns the keys that the current reading has asked for, as {@code PRODUCT/KEY}; {@code
+   * PRODUCT/*} if a new key would change it.
+   */
   public Set<String> used() {
     return Set.copyOf(used);
   }
@@ -118,6 +145,15 @@ public final class PublishedConfig {
     for (Map.Entry<Path, FileFingerprint> file : read.entrySet()) {
       if (!file.getValue().equals(FileFingerprint.of(file.getKey()))) {
         return false;
+      }
+    }
+    for (Map.Entry<String, List<String>> product : listed.entrySet()) {
+      try {
+        if (!product.getValue().equals(list(product.getKey()))) {
+          return false;
+        }
+      } catch (StoreException e) {
+        return false; // The next reading reports it.
       }
     }
     return true;

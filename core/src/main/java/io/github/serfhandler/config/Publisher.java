@@ -101,7 +101,8 @@ public final class Publisher {
   }
 
   /**
-   * Returns the smallest message that has room for an update.
+   * Returns the smallest message that has room for an update. Its {@link Authorship} gives way to a
+   * content that fits gossip without it.
    *
    * @param node name of the agent's node
    * @param servesPeers whether other nodes can fetch the update from that node
@@ -109,23 +110,33 @@ public final class Publisher {
    */
   public Message messageOf(Update update, String node, boolean servesPeers) {
     String name = nameOf(update);
-    Payload event = Payload.of(ConfigMessage.of(update, true, fromStore));
     int eventRoom = limits.roomInEvent(name);
-    if (event.size() <= eventRoom) {
-      return new Message(Way.EVENT, name, event, eventRoom);
-    }
-    Payload query = Payload.of(ConfigMessage.of(update, false, fromStore));
     int queryRoom = limits.roomInQuery(name, node);
-    if (query.size() <= queryRoom) {
-      return new Message(Way.QUERY, name, query, queryRoom);
+    Payload query = Payload.of(new byte[0]);
+    for (Authorship author : update.authorship().shorterForms()) {
+      Payload event = Payload.of(ConfigMessage.of(update.with(author), true, fromStore));
+      if (event.size() <= eventRoom) {
+        return new Message(Way.EVENT, name, event, eventRoom);
+      }
+      query = Payload.of(ConfigMessage.of(update.with(author), false, fromStore));
+      if (query.size() <= queryRoom) {
+        return new Message(Way.QUERY, name, query, queryRoom);
+      }
     }
     if (servesPeers && update.content().isPresent()) {
       long size = update.content().get().canonical().length;
-      Announcement announcement =
-          new Announcement(update.key(), update.version(), size, update.signature(), node);
       String announced = ConfigEvent.ANNOUNCED.wireName();
-      Payload payload = Payload.of(ConfigMessage.of(announcement));
-      return new Message(Way.ANNOUNCED, announced, payload, limits.roomInQuery(announced, node));
+      int room = limits.roomInQuery(announced, node);
+      for (Authorship author : update.authorship().shorterForms()) {
+        Payload payload =
+            Payload.of(
+                ConfigMessage.of(
+                    new Announcement(
+                        update.key(), update.version(), size, update.signature(), node, author)));
+        if (payload.size() <= room || author.equals(Authorship.UNKNOWN)) {
+          return new Message(Way.ANNOUNCED, announced, payload, room);
+        }
+      }
     }
     throw new TooLongException(
         "cannot publish %s: its message is %d bytes, gossip takes %d in an event and %d in a query; make it smaller, or turn the peer port on (peer.listen and peer.secret_file) here and on the nodes of the product"

@@ -159,7 +159,8 @@ record RecordFile(List<Entry> entries, List<byte[]> contents, String access) {
         text("origin", object),
         signature.isEmpty() ? Optional.empty() : Optional.of(SignatureFormat.require(signature)),
         (int) size,
-        text("order", object));
+        text("order", object),
+        Authorship.of(object));
   }
 
   private static String text(String name, JsonObject object) {
@@ -271,7 +272,7 @@ record RecordFile(List<Entry> entries, List<byte[]> contents, String access) {
       if (!entry.order().isEmpty()) {
         version.put("order", entry.order());
       }
-      listed.add(version.build());
+      listed.add(entry.authorship().addTo(version).build());
     }
     JsonObject.Builder first =
         JsonObject.builder().put("format", FORMAT).put("versions", JsonArray.of(listed));

@@ -122,6 +122,11 @@ public final class Replica {
     default boolean isStuck(Key key) {
       return true;
     }
+
+    /** Returns what follows a change of a key, in one line without configuration. */
+    default String describe(Key key) {
+      return "not known: no serf-handler agent runs there";
+    }
   }
 
   /** Answers the messages about versions that are lent to some nodes before they are published. */
@@ -467,6 +472,25 @@ public final class Replica {
     return validator.rejection(update);
   }
 
+  /**
+   * Returns what an update would do. Runs the checks of the rules, and changes nothing.
+   *
+   * @param signature over {@link Preview#SIGNED_TEXT}
+   * @param update empty if there is no content to check
+   */
+  Preview preview(Key key, Version version, Optional<String> signature, Optional<Update> update)
+      throws InterruptedException {
+    try {
+      checkTurn(key, version, Preview.SIGNED_TEXT, signature);
+    } catch (RejectedException e) {
+      return new Preview(e.reason(), "");
+    }
+    Optional<String> reason = update.isPresent() ? rejection(update.get()) : Optional.empty();
+    return reason.isPresent()
+        ? new Preview(reason.get(), "")
+        : new Preview("", effects.describe(key));
+  }
+
   /** Uses a version before it is published, as {@link ConfigStore#lend}. */
   public void lend(Update received, LentVersion lent) throws InterruptedException {
     Key key = received.key();
@@ -537,7 +561,9 @@ public final class Replica {
     return content.isEmpty() && !version.deleted()
         ? Optional.empty() // Replaced or set aside meanwhile.
         : Optional.of(
-            Update.of(key, version.number(), content).withSignature(history.get(0).signature()));
+            Update.of(key, version.number(), content)
+                .withSignature(history.get(0).signature())
+                .with(history.get(0).authorship()));
   }
 
   /** Passes on what another node has; the listeners check the payload. */
@@ -561,7 +587,7 @@ public final class Replica {
     boolean isNewer = isNewer(key, version);
     Optional<JsonObject> known = isNewer ? store.content(key, version) : Optional.empty();
     if (known.isPresent()) { // This node got it before it was published.
-      Update update = Update.of(key, version.number(), known);
+      Update update = Update.of(key, version.number(), known).with(announcement.authorship());
       return Optional.of(
           apply(update.withSignature(announcement.signature()), "peer " + announcement.holder()));
     }

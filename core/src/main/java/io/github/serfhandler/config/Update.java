@@ -19,9 +19,14 @@ import java.util.Optional;
  *
  * @param content the content without {@link #VERSION_MEMBER}; empty for a deletion
  * @param signature the publisher's signature, see {@link Trust}
+ * @param authorship only for the history; updates that differ in nothing else are equal
  */
 public record Update(
-    Key key, Version version, Optional<JsonObject> content, Optional<String> signature) {
+    Key key,
+    Version version,
+    Optional<JsonObject> content,
+    Optional<String> signature,
+    Authorship authorship) {
   /** Member of a configuration file that holds the version number. */
   public static final String VERSION_MEMBER = "_version";
 
@@ -40,6 +45,12 @@ public record Update(
       String unused = SignatureFormat.require(signature.get());
       content = content.isPresent() ? Optional.of(content.get().sorted()) : content;
     }
+  }
+
+  /** Creates an update whose author is not known. */
+  public Update(
+      Key key, Version version, Optional<JsonObject> content, Optional<String> signature) {
+    this(key, version, content, signature, Authorship.UNKNOWN);
   }
 
   /** Creates an update without a signature. */
@@ -71,7 +82,7 @@ public record Update(
   /** Returns the same content under another number, without a signature. */
   public Update withNumber(long number) {
     Version other = new Version(number, version.deleted(), version.sha256());
-    return new Update(key, other, content, Optional.empty());
+    return new Update(key, other, content, Optional.empty(), authorship);
   }
 
   /** Returns this update with a signature. */
@@ -81,12 +92,17 @@ public record Update(
 
   /** Returns this update with a signature if there is one. */
   public Update withSignature(Optional<String> text) {
-    return new Update(key, version, content, text);
+    return new Update(key, version, content, text, authorship);
+  }
+
+  /** Returns this update with who has published it, and why. */
+  public Update with(Authorship author) {
+    return new Update(key, version, content, signature, author);
   }
 
   /** Returns this update with its members in the order of their names. */
   Update sorted() {
-    return new Update(key, version, content.map(JsonObject::sorted), signature);
+    return new Update(key, version, content.map(JsonObject::sorted), signature, authorship);
   }
 
   /** Returns the order of the members, see {@link JsonObject#order}; empty for a deletion. */
@@ -196,6 +212,20 @@ public record Update(
           name + " is not a version: an integer or a string of digits, 0 to " + Version.MAX_NUMBER);
     }
     return number;
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Update that
+        && key.equals(that.key)
+        && version.equals(that.version)
+        && content.equals(that.content)
+        && signature.equals(that.signature);
+  }
+
+  @Override
+  public int hashCode() {
+    return key.hashCode() * 31 + version.hashCode();
   }
 
   /** {@code shop/db version 12 (deleted)}. */

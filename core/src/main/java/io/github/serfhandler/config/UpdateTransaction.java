@@ -161,7 +161,13 @@ final class UpdateTransaction {
 
   private Entry entry(Update update, String from, byte[] content) {
     return new Entry(
-        update.version(), time, from, update.signature(), content.length, update.order());
+        update.version(),
+        time,
+        from,
+        update.signature(),
+        content.length,
+        update.order(),
+        update.authorship());
   }
 
   /**

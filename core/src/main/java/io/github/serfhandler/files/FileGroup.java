@@ -625,7 +625,12 @@ final class FileGroup {
     /** Returns whether it may show one of these keys. */
     boolean shows(Set<String> changed) {
       Set<String> known = keys;
-      return known == null || !Collections.disjoint(known, changed);
+      return known == null
+          || changed.stream()
+              .anyMatch(
+                  key ->
+                      known.contains(key)
+                          || known.contains(key.substring(0, key.indexOf('/') + 1) + "*"));
     }
 
     /** See {@link FileGroup#isOutdated}. */

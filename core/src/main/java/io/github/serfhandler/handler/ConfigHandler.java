@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * Applies configuration messages to this node's {@link Replica}, which writes the files {@code
  * PRODUCT/KEY.json}: the user events and queries {@code config_updated}, {@code config_deleted} and
  * {@code config_announced}, the user event {@code config_digest}, and the queries {@code
- * config_status} and {@code config_turn}.
+ * config_status}, {@code config_turn} and {@code config_preview}.
  *
  * <p>Messages for products that the node neither subscribes to nor keeps are ignored. A query about
  * an update is answered with {@code ok} if the node now has this version or a newer one, and with
@@ -63,7 +63,7 @@ public class ConfigHandler extends SerfHandler {
   public ConfigHandler() {
     for (ConfigEvent kind : ConfigEvent.values()) {
       MessageMethod method = new MessageMethod(kind);
-      if (kind != ConfigEvent.STATUS && kind != ConfigEvent.TURN) {
+      if (kind != ConfigEvent.STATUS && kind != ConfigEvent.TURN && kind != ConfigEvent.PREVIEW) {
         onEvent(kind.wireName(), method);
       }
       if (kind != ConfigEvent.DIGEST) {
@@ -113,6 +113,7 @@ public class ConfigHandler extends SerfHandler {
       return switch (kind) {
         case STATUS -> status(payload);
         case TURN -> turn(payload);
+        case PREVIEW -> preview(ConfigMessage.parse(payload.bytes()));
         default -> update(kind, ConfigMessage.parse(payload.bytes()), origin);
       };
     } catch (RejectedException e) {
@@ -148,6 +149,10 @@ public class ConfigHandler extends SerfHandler {
     }
     byte[] answer = node().replica().turn(payload.bytes(), node().self().name());
     return answer.length == 0 ? null : Payload.of(answer);
+  }
+
+  private @Nullable Payload preview(ConfigMessage message) throws InterruptedException {
+    return isInterested(message) ? Payload.of(message.preview(node().replica()).payload()) : null;
   }
 
   private @Nullable Payload update(ConfigEvent kind, ConfigMessage message, String origin)

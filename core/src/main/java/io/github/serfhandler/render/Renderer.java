@@ -74,8 +74,8 @@ public interface Renderer {
   }
 
   /**
-   * Returns the published configuration that the last rendering read, as {@code PRODUCT/KEY}. Any
-   * thread may ask.
+   * Returns the published configuration that the last rendering read, as {@code PRODUCT/KEY}, and
+   * {@code PRODUCT/*} for all keys of a product. Any thread may ask.
    */
   default Set<String> configuration() {
     return Set.of();

@@ -1,6 +1,7 @@
 package io.github.serfhandler.sync;
 
 import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
@@ -166,7 +167,8 @@ public final class PeerClient {
                         new Key(product, head.required("key").asText()),
                         head.required("version").asLong(),
                         content.isNull() ? Optional.empty() : Optional.of(content.asObject()))
-                    .withSignature(head.member("signature").map(JsonValue::asText)));
+                    .withSignature(head.member("signature").map(JsonValue::asText))
+                    .with(Authorship.of(head)));
           }
           return updates;
         },

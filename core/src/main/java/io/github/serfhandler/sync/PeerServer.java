@@ -269,7 +269,7 @@ final class PeerServer implements AutoCloseable {
             .put("key", update.key().name())
             .put("version", update.version().number());
     update.signature().ifPresent(signature -> head.put("signature", signature));
-    writeLine(out, head);
+    writeLine(out, update.authorship().addTo(head));
     out.writeBytes(update.content().map(JsonObject::line).orElseGet(() -> "null".getBytes(UTF_8)));
     out.write('\n');
   }

@@ -117,6 +117,7 @@ final class Functions extends AbstractExtension {
         "tags", new Added(given -> model.tags(text(given, "node")), "node"),
         "nearest", new Added(this::nearest, "instances"),
         "config", new Added(this::config, "product", "key"),
+        "keys", new Added(given -> config.keys(text(given, "product")), "product"),
         "range", new LimitedRange());
   }
 
@@ -125,6 +126,7 @@ final class Functions extends AbstractExtension {
     return Map.of(
         "json", new Added(this::json),
         "shell", new Added(this::shell),
+        "merge", new Merge(),
         "split", new Added(this::split, "delimiter"));
   }
 

@@ -115,7 +115,7 @@ final class ParsedTemplate {
         String text = WrittenText.withUnixLines(WrittenText.decode(Files.readAllBytes(file)));
         source.append(text);
         readsDistances |= text.contains("nearest") || text.contains("distance");
-        secret |= text.contains("config(") || FileAccess.isPrivate(file);
+        secret |= text.contains("config(") || text.contains("keys(") || FileAccess.isPrivate(file);
         return new StringReader(text);
       } catch (WrittenText.EncodingException e) {
         throw new LoaderException(null, file + ":" + e.line() + ": is " + e.reason());

@@ -114,7 +114,8 @@ class EarlierMessagesTest {
       if (lines.get(i).kind.equals("question")) {
         questions++;
         // Earlier versions ignore these values.
-        String answer = call(lines.get(i)).answer().text().replaceAll(",\"(w\":\"\"|p\":\\d+)", "");
+        String answer =
+            call(lines.get(i)).answer().text().replaceAll(",\"(w\":\"\"|p\":\\d+)|\"n\":1,", "");
         if (file.startsWith("first")) { // Further values do not matter to such a node.
           answer = answer.replaceAll("(\\[\"shop\",\\d+,\"\\w+\",\\d+),\\d+,\\d+]", "$1]");
         }

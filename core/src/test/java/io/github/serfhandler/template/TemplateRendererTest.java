@@ -174,4 +174,39 @@ class TemplateRendererTest {
                 + name
                 + "'\n");
   }
+
+  @Test
+  void goesThroughAllKeysAndMergesThem() throws IOException {
+    Path template =
+        Files.writeString(
+            folder.resolve("a.peb"),
+            """
+            {{ keys("shop") | join(",") }} {{ keys("../x") | length }}
+            {% set site = config("shop", "app." ~ (tags(self).site | default("none"))) | default({}) -%}
+            {{ config("shop", "app") | merge(site, deep=true) | json }}
+            {{ config("shop", "app") | merge(site) | json }} {{ [1] | merge([2]) | json }}
+            """);
+    Path shop = Files.createDirectories(folder.resolve("shop"));
+    Files.writeString(shop.resolve("app.json"), "{\"_version\":1,\"pool\":{\"max\":5,\"min\":1}}");
+    Files.writeString(shop.resolve("service.web.json"), "{\"_version\":1}");
+    TemplateRenderer renderer =
+        new TemplateRenderer(
+            template,
+            new PublishedConfig(List.of(folder), new FileStore(Clock.systemUTC(), line -> {})));
+    assertThat(Snapshots.text(renderer, Snapshots.fleet()))
+        .startsWith("app 0\n{\"pool\":{\"max\":5,\"min\":1}}\n");
+    assertThat(renderer.configuration()).contains("shop/*");
+    assertThat(renderer.isStale()).isFalse();
+
+    Files.writeString(shop.resolve("other.json"), "{\"_version\":1}");
+    assertThat(renderer.isStale()).isTrue();
+    Files.writeString(shop.resolve("app.none.json"), "{\"_version\":1,\"pool\":{\"max\":50}}");
+    assertThat(Snapshots.text(renderer, Snapshots.fleet()))
+        .isEqualTo(
+            """
+            app,app.none,other 0
+            {"pool":{"max":50,"min":1}}
+            {"pool":{"max":50}} [1,2]
+            """);
+  }
 }

@@ -89,6 +89,9 @@ final class Arguments {
     int equals = arg.indexOf('=');
     String name = equals < 0 ? arg : arg.substring(0, equals);
     String value = equals < 0 ? null : arg.substring(equals + 1);
+    if (name.equals("-m") && find("--message", command.options()) != null) {
+      name = "--message"; // As in git.
+    }
     Setting<?> option = find(name, command.options());
     Setting<?> flag = option != null ? option : find(name, command.settings());
     if (flag == null) {

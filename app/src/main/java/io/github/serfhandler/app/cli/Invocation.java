@@ -44,6 +44,11 @@ public record Invocation(
     return index < arguments.size() ? Optional.of(arguments.get(index)) : Optional.empty();
   }
 
+  /** Returns who has typed the command, also through sudo. */
+  public static String user() {
+    return System.getenv().getOrDefault("SUDO_USER", System.getProperty("user.name"));
+  }
+
   /** Prints a line. Unsafe characters are escaped: names of members can have them. */
   public void print(String line) {
     out.println(SafeText.escape(line));

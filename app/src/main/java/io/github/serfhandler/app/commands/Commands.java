@@ -45,6 +45,8 @@ public final class Commands implements CommandTable {
           "config rollback",
           "config delete",
           "config restore",
+          "config export",
+          "config import",
           "config keygen",
           "watch etcd",
           "watch dir",
@@ -72,6 +74,7 @@ public final class Commands implements CommandTable {
           "config status",
           "config history",
           "config diff",
+          "config export",
           "ui");
 
   private final List<HandlerProvider> providers;

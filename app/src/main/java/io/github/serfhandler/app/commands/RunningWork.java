@@ -191,7 +191,10 @@ final class RunningWork implements AutoCloseable {
       if (listening != null) {
         listening.replica().addListener(commands);
         listening.replica().addListener(wakes(files));
-        listening.replica().effects(effects(files));
+        listening
+            .replica()
+            .effects(
+                new KeyEffects(files, work.files(), settings.value(SettingsTable.CONFIG_RULES)));
         if (work.ownsCopy()) {
           rollouts = takePartInRollouts(listening.replica());
         }
@@ -413,20 +416,6 @@ final class RunningWork implements AutoCloseable {
     lifecycle.add(Part.ROLLOUTS, created::close);
     replica.turns(created);
     return created;
-  }
-
-  private static Replica.Effects effects(ManagedFiles files) {
-    return new Replica.Effects() {
-      @Override
-      public String await(Key key, Duration timeout) throws InterruptedException {
-        return files.pending(key.toString(), timeout);
-      }
-
-      @Override
-      public boolean isStuck(Key key) {
-        return files.isStuck(key.toString());
-      }
-    };
   }
 
   private static Replica.Listener wakes(ManagedFiles files) {

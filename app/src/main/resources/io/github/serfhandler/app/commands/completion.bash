@@ -30,14 +30,14 @@ _serf_handler() {
 |agent|;--nodes=;
 |agent|;--once;
 |agent|;--check;
-|agent|event|members|render|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|;--config=;FILE
-|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|watch etcd|watch dir|watch store|doctor|;--rpc-addr=;
-|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|watch etcd|watch dir|watch store|doctor|;--rpc-auth=;
-|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|watch etcd|watch dir|watch store|doctor|;--rpc-auth-file=;FILE
-|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|watch etcd|watch dir|watch store|doctor|;--rpc-agent-uid=;
-|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|watch etcd|watch dir|watch store|doctor|;--rpc-timeout=;
-|agent|event|members|render|etcd|status|services|checks|why|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
-|agent|event|members|render|etcd|services|why|config publish|config set|config edit|config rollback|config delete|doctor|;--products=;
+|agent|event|members|render|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|;--config=;FILE
+|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-addr=;
+|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-auth=;
+|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-auth-file=;FILE
+|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-agent-uid=;
+|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-timeout=;
+|agent|event|members|render|etcd|status|services|checks|why|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
+|agent|event|members|render|etcd|services|why|config publish|config set|config edit|config rollback|config delete|config import|doctor|;--products=;
 |agent|event|members|render|services|why|doctor|;--observe=;
 |agent|drain|undrain|doctor|;--service=;
 |agent|doctor|;--services-dir=;FILE
@@ -60,14 +60,14 @@ _serf_handler() {
 |agent|event|doctor|;--answer-limit=;
 |agent|doctor|;--config-sync=;on off
 |agent|watch etcd|watch dir|watch store|doctor|;--config-sync-max=;
-|agent|event|config get|config list|config history|config diff|config restore|watch etcd|watch dir|watch store|doctor|;--config-history=;
-|agent|event|config get|config list|config history|config diff|config restore|watch etcd|watch dir|watch store|doctor|;--config-mode=;
-|agent|event|etcd|config publish|config set|config edit|config rollback|config delete|watch etcd|watch dir|watch store|doctor|;--trusted=;
-|agent|event|etcd|config publish|config set|config edit|config rollback|config delete|watch etcd|watch dir|watch store|doctor|;--config-fleet=;
-|agent|etcd|config publish|config set|config edit|config rollback|config delete|watch etcd|watch dir|watch store|doctor|;--signing-key=;FILE
+|agent|event|config get|config list|config history|config diff|config restore|config export|watch etcd|watch dir|watch store|doctor|;--config-history=;
+|agent|event|config get|config list|config history|config diff|config restore|config export|watch etcd|watch dir|watch store|doctor|;--config-mode=;
+|agent|event|etcd|config publish|config set|config edit|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--trusted=;
+|agent|event|etcd|config publish|config set|config edit|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--config-fleet=;
+|agent|etcd|config publish|config set|config edit|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--signing-key=;FILE
 |agent|doctor|;--config-rolling=;off required
-|agent|etcd|config publish|config set|config edit|config rollback|config delete|watch etcd|watch dir|watch store|doctor|;--event-limit=;
-|agent|etcd|config publish|config set|config edit|config rollback|config delete|watch etcd|watch dir|watch store|doctor|;--query-limit=;
+|agent|etcd|config publish|config set|config edit|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--event-limit=;
+|agent|etcd|config publish|config set|config edit|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--query-limit=;
 |agent|watch etcd|watch dir|watch store|doctor|;--peer-listen=;
 |agent|watch etcd|watch dir|watch store|doctor|;--peer-secret=;
 |agent|watch etcd|watch dir|watch store|doctor|;--peer-secret-file=;FILE
@@ -99,8 +99,8 @@ _serf_handler() {
 |agent|etcd|watch etcd|watch dir|watch store|doctor|;--deletes=;off on all
 |agent|watch etcd|watch dir|watch store|doctor|;--watch-rolling=;on off
 |agent|doctor|;--metrics-file=;FILE
-|agent|event|members|render|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|;--log-level=;error warn info debug
-|agent|event|members|render|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|completion|;--help;
+|agent|event|members|render|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|;--log-level=;error warn info debug
+|agent|event|members|render|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|completion|;--help;
 ||help|;event;
 ||help|;members;
 ||help|;render;
@@ -125,13 +125,15 @@ _serf_handler() {
 ||help|;undrain;
 ||help|;config;
 |config|help config|;publish;
+|config publish|config set|config delete|config import|;--dry-run;
+|config publish|config set|config edit|config rollback|config delete|config import|;--message=;
 |config publish|config set|config edit|config rollback|config delete|;--version=;
-|config publish|config set|config edit|config rollback|config delete|;--wait;
-|config publish|config set|config edit|config rollback|config delete|;--timeout=;
+|config publish|config set|config edit|config rollback|config delete|config import|;--wait;
+|config publish|config set|config edit|config rollback|config delete|config import|;--timeout=;
 |config publish|config set|config edit|config rollback|config delete|;--wait-for=;
 |config publish|config set|config edit|config rollback|config delete|;--nodes=;
 |config publish|config set|config edit|config rollback|config delete|;--tag=;
-|config publish|config set|config edit|config rollback|config delete|;--all-at-once;
+|config publish|config set|config edit|config rollback|config delete|config import|;--all-at-once;
 |config publish|config set|config edit|config rollback|;--rolling;
 |config publish|config set|config edit|config rollback|;--soak=;
 |config publish|;;FILE
@@ -150,6 +152,10 @@ _serf_handler() {
 |config rollback|;--to=;
 |config|help config|;delete;
 |config|help config|;restore;
+|config|help config|;export;
+|config|help config|;import;
+|config import|;--force;
+|config import|;;FILE
 |config|help config|;keygen;
 |config keygen|;--out=;FILE
 |config keygen|;--peer;

@@ -20,21 +20,21 @@ _serf-handler() {
     flags+=('*--once[make one full pass and end]')
   [[ $command == ('agent') ]] &&
     flags+=('*--check[check the settings and end]')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor') ]] &&
     flags+=('*--config=[YAML file with settings]:FILE:_files')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--rpc-addr=[RPC address of the local Serf agent (default 127.0.0.1\:7373) \[SERF_RPC_ADDR\]]:HOST\:PORT:()')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--rpc-auth=[key of the agent'\''s RPC; better in a file, see --rpc-auth-file \[SERF_RPC_AUTH\]]:KEY:()')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--rpc-auth-file=[file that holds the key of the agent'\''s RPC]:FILE:_files')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--rpc-agent-uid=[user ID of the Serf agent, if it is neither root nor this user]:N:()')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--rpc-timeout=[longest wait for the agent to connect or to answer (default 10s)]:DURATION:()')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'checks'|'why'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'checks'|'why'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
     flags+=('*--conf-dir=[directory that the files are written to (default conf)]:DIR:_files')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'services'|'why'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'services'|'why'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'doctor') ]] &&
     flags+=('*--products=[products to subscribe to (default\: the tag products of the local agent)]:NAME\[\:NAME...\]:()')
   [[ $command == ('agent'|'event'|'members'|'render'|'services'|'why'|'doctor') ]] &&
     flags+=('*--observe=[products of which only the service public is written]:NAME\[\:NAME...\]:()')
@@ -80,21 +80,21 @@ _serf-handler() {
     flags+=('*--config-sync=[keep the configuration in sync on all nodes (default on)]:on|off:(on off)')
   [[ $command == ('agent'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--config-sync-max=[maximum time between two comparisons of the configuration (default 1m)]:DURATION:()')
-  [[ $command == ('agent'|'event'|'config get'|'config list'|'config history'|'config diff'|'config restore'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'config get'|'config list'|'config history'|'config diff'|'config restore'|'config export'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--config-history=[number of earlier versions to keep of each key (default 10)]:N:()')
-  [[ $command == ('agent'|'event'|'config get'|'config list'|'config history'|'config diff'|'config restore'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'config get'|'config list'|'config history'|'config diff'|'config restore'|'config export'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--config-mode=[permissions of new configuration files PRODUCT/KEY.json (default 0600)]:MODE:()')
-  [[ $command == ('agent'|'event'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--trusted=[public key of a publisher; may be repeated]:NAME\:KEY:()')
-  [[ $command == ('agent'|'event'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--config-fleet=[name of the fleet; signed updates for other fleets are rejected]:NAME:()')
-  [[ $command == ('agent'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--signing-key=[file with the private key that signs what is published]:FILE:_files')
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--config-rolling=[whether config publish needs --rolling for the products of this node (default off)]:off|required:(off required)')
-  [[ $command == ('agent'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--event-limit=[maximum length of a user event in bytes, as in the Serf agents (default 512)]:N:()')
-  [[ $command == ('agent'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'etcd'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--query-limit=[maximum length of a query in bytes, as in the Serf agents (default 1024)]:N:()')
   [[ $command == ('agent'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--peer-listen=[address where other nodes fetch long configuration]:HOST\:PORT:()')
@@ -158,9 +158,9 @@ _serf-handler() {
     flags+=('*--watch-rolling=[bring changes of the store to one node first, then to more (default off)]:on|off:(on off)')
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--metrics-file=[file with metrics for node_exporter, written every 15 s]:FILE:_files')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor') ]] &&
     flags+=('*--log-level=[minimum level of log messages (default info)]:error|warn|info|debug:(error warn info debug)')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
     flags+=('*--help[shows the options, with examples]')
   [[ $command == (''|'help') ]] &&
     choices+=('event:runs the handlers for one event, as event handler of a Serf agent')
@@ -210,11 +210,15 @@ _serf-handler() {
     choices+=('config:shows and changes the configuration of the fleet')
   [[ $command == ('config'|'help config') ]] &&
     choices+=('publish:publishes a new version of a key')
+  [[ $command == ('config publish'|'config set'|'config delete'|'config import') ]] &&
+    flags+=('*--dry-run[print the difference, who accepts it and what restarts; change nothing]')
+  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import') ]] &&
+    flags+=('*--message=[the reason, for config history; short form\: -m]:TEXT:()')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete') ]] &&
     flags+=('*--version=[version to publish (default\: one more than the newest)]:N:()')
-  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete') ]] &&
+  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import') ]] &&
     flags+=('*--wait[wait for the results of the nodes of the product]')
-  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete') ]] &&
+  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import') ]] &&
     flags+=('*--timeout=[maximum time for --wait (default\: as long as the nodes need)]:DURATION:()')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete') ]] &&
     flags+=('*--wait-for=[with --wait, wait only for these nodes; all others get the change, too]:NODE\[,NODE...\]:()')
@@ -222,7 +226,7 @@ _serf-handler() {
     flags+=('*--nodes=[as --wait-for]:NODE\[,NODE...\]:()')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete') ]] &&
     flags+=('*--tag=[with --wait, wait only for nodes with this tag; may be repeated]:KEY=REGEX:()')
-  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete') ]] &&
+  [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import') ]] &&
     flags+=('*--all-at-once[change all nodes at once, although config.rolling is required]')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback') ]] &&
     flags+=('*--rolling[one node first, then more; ends when it works on all, or takes it back]')
@@ -231,7 +235,7 @@ _serf-handler() {
   [[ $command == ('config publish') ]] &&
     flags+=('*:PRODUCT KEY \[FILE\]:_files')
   [[ $command == ('config'|'help config') ]] &&
-    choices+=('set:changes members of a key and publishes it')
+    choices+=('set:changes members of a key, or makes a new one')
   [[ $command == ('config set') ]] &&
     flags+=('*--remove=[remove a member; may be repeated]:NAME:()')
   [[ $command == ('config'|'help config') ]] &&
@@ -260,6 +264,14 @@ _serf-handler() {
     choices+=('delete:deletes a key on the nodes of a product')
   [[ $command == ('config'|'help config') ]] &&
     choices+=('restore:undoes edits of a configuration file')
+  [[ $command == ('config'|'help config') ]] &&
+    choices+=('export:prints all keys, for a backup or a move')
+  [[ $command == ('config'|'help config') ]] &&
+    choices+=('import:publishes the keys of an export')
+  [[ $command == ('config import') ]] &&
+    flags+=('*--force[also replace values that were changed after the export]')
+  [[ $command == ('config import') ]] &&
+    flags+=('*:\[FILE\]:_files')
   [[ $command == ('config'|'help config') ]] &&
     choices+=('keygen:creates a signing key or a peer secret')
   [[ $command == ('config keygen') ]] &&

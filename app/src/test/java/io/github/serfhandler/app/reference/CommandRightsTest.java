@@ -33,14 +33,24 @@ class CommandRightsTest {
   /** Of all commands that change what other nodes see, and end by themselves. */
   private static final Map<String, String> ARGUMENTS =
       Map.of(
-          "tags add", "shop/web:80",
-          "tags remove", "shop/web:80",
-          "drain", "shop/web",
-          "undrain", "shop/web",
-          "config publish", "shop db VALUE",
-          "config set", "shop db a=3",
-          "config rollback", "shop db",
-          "config delete", "shop db");
+          "tags add",
+          "shop/web:80",
+          "tags remove",
+          "shop/web:80",
+          "drain",
+          "shop/web",
+          "undrain",
+          "shop/web",
+          "config publish",
+          "shop db VALUE",
+          "config set",
+          "shop db a=3",
+          "config rollback",
+          "shop db",
+          "config delete",
+          "shop db",
+          "config import",
+          "EXPORT --force");
 
   /** These need an editor or a store, and publish as the others do. */
   private static final List<String> NOT_RUN =
@@ -62,6 +72,7 @@ class CommandRightsTest {
   private Run run(String command, FakeAgent agent, String... options) {
     List<String> all = new ArrayList<>(List.of(command.split(" ", -1)));
     all.replaceAll(word -> word.replace("VALUE", folder.resolve("value.json").toString()));
+    all.replaceAll(word -> word.replace("EXPORT", folder.resolve("export.json").toString()));
     all.addAll(List.of("--rpc-addr=" + agent.rpcAddr(), "--conf-dir=" + folder.resolve("conf")));
     all.addAll(List.of(options));
     return Run.of(all.toArray(String[]::new));
@@ -109,6 +120,11 @@ class CommandRightsTest {
             new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL).apply(update, "event");
       }
       Files.writeString(folder.resolve("value.json"), "{\"a\": 3}");
+      Files.writeString(
+          folder.resolve("export.json"),
+          Run.of("config", "export", "--conf-dir=" + folder.resolve("conf"))
+              .out()
+              .replace(":2}", ":3}"));
       String key = Run.of("config", "keygen", "ops", "--out=" + folder.resolve("key")).out();
       Path settings = Files.writeString(folder.resolve("s.yml"), "config.trusted: " + key);
       assertRefused("signing key", agent, "signing", "--config=" + settings);

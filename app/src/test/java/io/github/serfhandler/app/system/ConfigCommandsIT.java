@@ -34,7 +34,7 @@ class ConfigCommandsIT {
     if (words.contains("--wait") || (words.startsWith("status") && !words.contains("--timeout"))) {
       args.add(Waiting.PATIENT);
     }
-    boolean local = words.matches("(get|list|history|diff|restore)\\b.*");
+    boolean local = words.matches("(get|list|history|diff|restore|export)\\b.*");
     if (!local) {
       args.add("--rpc-addr=" + node.rpcAddr());
     }
@@ -64,7 +64,7 @@ class ConfigCommandsIT {
         .startsWith("published p/db version 1 (query, ")
         .containsPattern("a +applied +-\nb +applied +-\nc +applied +-\n");
     String second = content("{\"port\": 5433}");
-    assertThat(done(config(fleet, b, "publish p db", second)).out())
+    assertThat(done(config(fleet, b, "publish p db", second, "-m", "another port")).out())
         .startsWith("published p/db version 2 (event, ");
     Waiting.until(
         "version 2 everywhere",
@@ -76,7 +76,12 @@ class ConfigCommandsIT {
     Waiting.until("all the same in all products", () -> done(config(fleet, b, "status")));
 
     assertThat(done(config(fleet, a, "list")).out()).containsPattern("p +db +2 +13 .* ok");
-    assertThat(done(config(fleet, a, "history p db")).out().lines()).hasSize(3);
+    assertThat(done(config(fleet, a, "history p db")).out())
+        .hasLineCount(3)
+        .containsPattern("\n2 .*@b +another port\n1 .*@a +-\n");
+    String backup =
+        Files.writeString(temp.resolve("backup"), done(config(fleet, a, "export")).out())
+            .toString();
     assertThat(done(config(fleet, a, "diff p db")).out())
         .contains("-    \"port\": 5432\n+    \"port\": 5433\n");
 
@@ -97,6 +102,27 @@ class ConfigCommandsIT {
                 .containsPattern("a +4 +- +deleted"));
     done(config(fleet, b, "rollback p db --wait"));
     assertThat(fleet.files(nodes.get(2)).get("db")).contains("\"_version\": 5");
+
+    // A backup brings back what is missing with its version, and what is newer only by force.
+    String text = Files.readString(Path.of(backup));
+    Files.writeString(Path.of(backup), text.substring(0, text.length() - 3));
+    config(fleet, a, "import", backup)
+        .assertFailed(1, "nothing was imported", "not as config export");
+    Files.writeString(
+        Path.of(backup),
+        text.replace(
+            "\n]",
+            ",{\"product\":\"p\",\"key\":\"lost\",\"version\":7,\"content\":{\"z\":1,\"a\":2}}]"));
+    Run imported = config(fleet, a, "import --wait", backup);
+    assertThat(imported.status()).isEqualTo(1);
+    assertThat(imported.out()).startsWith("published p/lost version 7 (");
+    assertThat(imported.err())
+        .contains("p/db was not imported: the export has version 2, and the nodes have version 5");
+    assertThat(done(config(fleet, a, "import --wait --force", backup)).out())
+        .contains("published p/db version 6 (", "unchanged p/lost version 7");
+    assertThat(done(config(fleet, b, "export p")).out())
+        .contains("\"version\":6,\"content\":{\"port\":5433}", "{\"z\":1,\"a\":2}");
+    config(fleet, b, "export q").assertFailed(1, "nothing was exported", "no keys of q");
   }
 
   @Test
@@ -155,6 +181,16 @@ class ConfigCommandsIT {
         .containsPattern("a, b +rejected +not signed, and this node accepts only");
     assertThat(unsigned.err()).startsWith("serf-handler: 2 of 2 nodes have not confirmed");
     assertThat(fleet.conf(nodes.get(0)).file("p/db.json")).doesNotExist();
+    Run refused = config(fleet, nodes.get(0), "publish p db --dry-run", file);
+    assertThat(refused.out()).containsPattern("a, b +rejects +not signed");
+    assertThat(refused.status()).isEqualTo(1);
+    assertThat(
+            done(config(fleet, nodes.get(0), "publish p db --dry-run --signing-key=" + key, file))
+                .out())
+        .contains("+    \"port\": 5432\n", "would publish p/db version 1")
+        .containsPattern("a, b +accepts +nothing restarts");
+    assertThat(fleet.conf(nodes.get(0)).file("p/db.json")).doesNotExist();
+
     done(config(fleet, nodes.get(0), "publish p db --wait --signing-key=" + key, file));
     assertThat(config(fleet, nodes.get(0), "history p db").out()).contains("signed by ops");
   }

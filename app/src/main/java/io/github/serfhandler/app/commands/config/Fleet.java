@@ -40,6 +40,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -101,6 +102,9 @@ public final class Fleet {
       SortedMap<String, String> errors,
       SortedMap<String, String> busy,
       SortedSet<String> silent) {
+    /** Before a question. */
+    static final Answers NONE =
+        new Answers(new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), names());
 
     /**
      * Returns the newest version of a key that these nodes have; empty if they have none.
@@ -109,6 +113,14 @@ public final class Fleet {
      */
     public Optional<Version> newest(Key key, Trust trust) {
       return NextVersion.of(key, Optional.empty(), this, trust, warning -> {}).newest();
+    }
+
+    /** Returns the nodes with an earlier version of this program, by answers about a key. */
+    public SortedSet<String> earlier() {
+      SortedSet<String> nodes = names();
+      nodes.addAll(statuses.keySet());
+      nodes.removeIf(node -> !Objects.requireNonNull(statuses.get(node)).isEarlier());
+      return nodes;
     }
 
     /** Returns these answers, see {@link ConfigStatus#knowing}. */
@@ -444,12 +456,36 @@ public final class Fleet {
   }
 
   /**
+   * Returns the nodes of a product that have an earlier version of this program.
+   *
+   * @param answers about the key; they lack nodes that seem to have only Serf, as the earliest
+   *     versions do, so these are asked now
+   */
+  SortedSet<String> earlier(Key key, Answers answers) {
+    SortedSet<String> nodes = answers.earlier();
+    List<String> others =
+        of(key.product()).stream()
+            .filter(node -> runsNone(node) && !answers.statuses().containsKey(node))
+            .toList();
+    if (!others.isEmpty()) {
+      nodes.addAll(ask(key, others, Duration.ofSeconds(1)).earlier());
+    }
+    return nodes;
+  }
+
+  /** Returns the message that {@link #send} would send, or throws as that. */
+  Publisher.Message messageOf(Update update) {
+    return new Publisher(client, Wiring.limits(invocation.settings()))
+        .messageOf(update, self(), servesPeers());
+  }
+
+  /**
    * Sends an update as an event, or as a query if it is too long. If it is too long for both, it is
    * stored here and announced, so that other nodes fetch it.
    */
   public Publisher.Message send(Update update) throws InterruptedException {
     Publisher publisher = new Publisher(client, Wiring.limits(invocation.settings()));
-    Publisher.Message message = publisher.messageOf(update, self(), servesPeers());
+    Publisher.Message message = messageOf(update);
     if (message.way() == Publisher.Way.ANNOUNCED) {
       new LocalCopy(invocation).apply(update, this);
     }

@@ -150,7 +150,7 @@ final class LocalCommands {
   }
 
   private static int history(Invocation invocation) throws InterruptedException {
-    Rows rows = new Rows("version", "time", "origin", "bytes", "sha256", "state");
+    Rows rows = new Rows("version", "time", "origin", "bytes", "sha256", "state", "by", "message");
     for (Entry entry : new LocalCopy(invocation).history(ConfigCommands.key(invocation))) {
       Version version = entry.version();
       String hash = version.sha256();
@@ -161,7 +161,9 @@ final class LocalCommands {
           entry.origin(),
           entry.size(),
           isShort ? hash.substring(0, SHORT_HASH) : hash,
-          version.deleted() ? "deleted" : "kept");
+          version.deleted() ? "deleted" : "kept",
+          entry.authorship().by(),
+          entry.authorship().message());
     }
     rows.print(invocation);
     return ExitStatus.DONE;
@@ -203,7 +205,11 @@ final class LocalCommands {
 
   private static List<String> lines(Key key, LocalCopy local, Version version)
       throws InterruptedException {
-    Optional<JsonObject> content = local.content(key, version);
+    return lines(local.content(key, version));
+  }
+
+  /** Returns the lines of a content for a difference; none for a deletion. */
+  static List<String> lines(Optional<JsonObject> content) {
     return content.isPresent()
         ? new String(content.get().indented(MAX_DIFF_BYTES).toByteArray(), StandardCharsets.UTF_8)
             .lines()

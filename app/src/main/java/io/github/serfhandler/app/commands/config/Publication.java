@@ -8,6 +8,7 @@ import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.app.text.NodeReasons;
@@ -17,6 +18,7 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.ConfigMessage;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
@@ -30,6 +32,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.fleet.FleetQuery;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -48,6 +51,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes an update for a command: finds its version, signs and sends it, waits for the nodes and
@@ -93,9 +97,24 @@ public final class Publication {
       Setting.ofSwitch(
           "--all-at-once", "change all nodes at once, although config.rolling is required");
 
+  private static final Setting<String> MESSAGE =
+      Setting.option(
+          "--message",
+          ValueTypes.text("TEXT"),
+          null,
+          "the reason, for config history; short form: -m");
+
+  /** Lets an import replace newer values. */
+  static final Setting<Boolean> FORCE =
+      Setting.ofSwitch("--force", "also replace values that were changed after the export");
+
+  /** The options of an import. */
+  static final List<Setting<?>> IMPORT_OPTIONS =
+      List.of(FORCE, DryRun.OPTION, MESSAGE, WAIT, TIMEOUT, ALL_AT_ONCE);
+
   /** The options of a command that publishes. */
   static final List<Setting<?>> OPTIONS =
-      List.of(VERSION, WAIT, TIMEOUT, WAIT_FOR, NODES, TAG, ALL_AT_ONCE, Rows.FORMAT);
+      List.of(MESSAGE, VERSION, WAIT, TIMEOUT, WAIT_FOR, NODES, TAG, ALL_AT_ONCE, Rows.FORMAT);
 
   /** The same for one that can also publish in turns. */
   static final List<Setting<?>> ROLLING_OPTIONS =
@@ -128,6 +147,12 @@ public final class Publication {
 
   /** The version that the content is made from, which must be the newest; empty for any. */
   private final Optional<Version> base;
+
+  /** The version that an imported content had; null for other contents. */
+  private @Nullable Version exported;
+
+  /** The nodes with an earlier version of this program, if that matters. */
+  private Set<String> earlier = Set.of();
 
   /** Whether the nodes have this content already, so that nothing is sent. */
   private boolean isUnchanged;
@@ -238,11 +263,36 @@ public final class Publication {
         lines.forEach(invocation::print);
         invocation.out().flush();
       }
+      if (invocation.value(DryRun.OPTION)) {
+        return publication.preview(update, lines.isEmpty());
+      }
       return isRolling && !publication.isUnchanged
           ? RollingPublication.run(
               invocation, client, publication.fleet, update, invocation.given(TIMEOUT))
           : publication.send(update);
     }
+  }
+
+  /**
+   * Publishes an exported version, with its number if the nodes have only lower ones.
+   *
+   * @throws OutdatedException if they have another content that is not older
+   */
+  static int runImport(Invocation invocation, String command, Update saved)
+      throws InterruptedException {
+    boolean unused = checkOptions(invocation);
+    try (SerfClient client = Wiring.client(invocation.settings())) {
+      Publication publication = new Publication(invocation, command, Optional.empty(), client);
+      publication.exported = saved.version();
+      Update update = publication.update(saved.key(), saved.content());
+      return invocation.value(DryRun.OPTION)
+          ? publication.preview(update, true)
+          : publication.send(update);
+    }
+  }
+
+  private int preview(Update update, boolean showsDifference) throws InterruptedException {
+    return new DryRun(invocation, fleet, local).run(update, isUnchanged, showsDifference, earlier);
   }
 
   /**
@@ -267,6 +317,10 @@ public final class Publication {
   /** Checks that the options fit together, and returns whether to publish in turns. */
   private static boolean checkOptions(Invocation invocation) {
     boolean isRolling = invocation.value(RollingPublication.ROLLING);
+    if (invocation.given(MESSAGE).orElse("").length() > Authorship.MAX_LENGTH) {
+      throw new UsageException(
+          "--message has more than %d characters; shorten it".formatted(Authorship.MAX_LENGTH));
+    }
     for (Setting<?> option : List.of(TIMEOUT, WAIT_FOR, NODES, TAG)) {
       boolean isUsed = invocation.value(WAIT) || (isRolling && option.equals(TIMEOUT));
       if (!isUsed && invocation.given(option).isPresent()) {
@@ -317,6 +371,11 @@ public final class Publication {
     Known known = ask(key);
     Fleet.Answers answers = known.answers;
     answering = Set.copyOf(answers.statuses().keySet());
+    boolean signs =
+        settings.get(SettingsTable.SIGNING_KEY_FILE).isPresent(); // In a format that all know.
+    if (signs || invocation.value(DryRun.OPTION) || invocation.given(MESSAGE).isPresent()) {
+      earlier = fleet.earlier(key, answers);
+    }
     NextVersion next = known.next;
     Optional<Long> number = invocation.given(VERSION);
     if (content.isEmpty() && number.isEmpty() && next.newest().isEmpty() && !next.isUnknown()) {
@@ -332,17 +391,44 @@ public final class Publication {
       isUnchanged = true;
       return Update.of(key, newest.get().number(), content);
     }
+    if (exported != null && !invocation.value(FORCE)) {
+      next.checkImport(exported);
+    }
     if (!invocation.value(RollingPublication.ROLLING)) {
       checkTurns(key, content.isEmpty(), answers);
     }
-    long version = number.isPresent() ? number.get() : next.number();
+    long version =
+        number.isPresent()
+            ? number.get()
+            : Math.max(next.number(), exported == null ? 0 : exported.number());
     Update update = Update.of(key, Math.min(version, Version.MAX_NUMBER), content);
     next.checkNewer(update);
     try {
-      return fleet.sign(update, answers);
+      return withAuthor(fleet.sign(update, answers));
     } catch (RejectedException e) {
       throw new FailedException("cannot publish " + update + ": " + e.reason(), e);
     }
+  }
+
+  /** Adds who publishes and why. If somebody has given a reason, says where it will be missing. */
+  private Update withAuthor(Update signed) {
+    String message = invocation.given(MESSAGE).orElse("");
+    Update update = signed.with(new Authorship(Invocation.user() + "@" + fleet.self(), message));
+    if (message.isEmpty()) {
+      return update;
+    }
+    if (Authorship.of(JsonValue.parse(fleet.messageOf(update).payload().bytes()))
+        .message()
+        .isEmpty()) {
+      invocation.warn(
+          "the message has no room beside the content of %s, so other nodes do not get it; shorten one of them"
+              .formatted(update.key()));
+    } else if (!earlier.isEmpty()) {
+      invocation.warn(
+          "an older serf-handler keeps neither author nor message, on: "
+              + NodeReasons.names(earlier));
+    }
+    return update;
   }
 
   /** Fails if this node, or one that has answered, wants changes of a key in turns. */
@@ -359,6 +445,11 @@ public final class Publication {
                 .findFirst();
     if (node.isPresent()) {
       String reason = "%s wants its changes to go from node to node".formatted(node.get());
+      if (exported != null) {
+        throw new FailedException(
+            "%s was not imported: %s; publish it with --rolling, or run: %s --all-at-once"
+                .formatted(key, reason, command));
+      }
       throw new FailedException(
           isDeletion
               ? "%s was not deleted: %s, and a deletion cannot; to delete it on all nodes at once: %s --all-at-once"

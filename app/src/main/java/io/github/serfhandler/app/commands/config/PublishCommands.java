@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The commands that change a key on all nodes: publish, delete and rollback. Stateless. */
 final class PublishCommands {
@@ -50,9 +51,14 @@ final class PublishCommands {
                 + " config.event_limit config.query_limit");
   }
 
+  /** Returns options and {@code --dry-run}. */
+  static Setting<?>[] withDryRun(List<Setting<?>> options) {
+    return Stream.concat(Stream.of(DryRun.OPTION), options.stream()).toArray(Setting<?>[]::new);
+  }
+
   static Command publish() {
     return command("config publish", "publishes a new version of a key", PublishCommands::publish)
-        .options(Publication.ROLLING_OPTIONS.toArray(new Setting<?>[0]))
+        .options(withDryRun(Publication.ROLLING_OPTIONS))
         .arguments("PRODUCT KEY [FILE]");
   }
 
@@ -99,7 +105,7 @@ final class PublishCommands {
 
   private static JsonObject read(String file, Invocation invocation) {
     String name = file.equals(STANDARD_INPUT) ? "standard input" : SafeText.escape(file);
-    byte[] bytes = bytes(file, name, invocation);
+    byte[] bytes = bytes(file, invocation);
     int ending = Math.max(0, file.lastIndexOf('.'));
     try {
       if (ValueFormat.ENDINGS.get(file.substring(ending)) == ValueFormat.YAML) {
@@ -131,12 +137,13 @@ final class PublishCommands {
 
   /** Reads a file, or standard input for {@code -}. */
   static byte[] bytes(String file, Invocation invocation) {
-    return bytes(
-        file, file.equals(STANDARD_INPUT) ? "standard input" : SafeText.escape(file), invocation);
+    return bytes(file, Update.MAX_FILE_BYTES, invocation);
   }
 
-  private static byte[] bytes(String file, String name, Invocation invocation) {
+  /** Reads at most one byte more than a maximum. */
+  static byte[] bytes(String file, int max, Invocation invocation) {
     boolean isStandardInput = file.equals(STANDARD_INPUT);
+    String name = isStandardInput ? "standard input" : SafeText.escape(file);
     if (isStandardInput && StandardStreams.inIsTerminal()) {
       String hint = "Type it, then ctrl-d; or end this with ctrl-c and name a FILE";
       invocation.note(hint);
@@ -144,7 +151,7 @@ final class PublishCommands {
     }
     try (InputStream in =
         isStandardInput ? StandardStreams.in() : Files.newInputStream(Path.of(file))) {
-      return in.readNBytes(Update.MAX_FILE_BYTES + 1);
+      return in.readNBytes(max + 1);
     } catch (IOException | InvalidPathException e) {
       String reason = FailedException.describe(e); // It often begins with the name.
       String what = reason.startsWith(name + ": ") ? "" : name + ": ";
@@ -155,6 +162,7 @@ final class PublishCommands {
   static Command delete() {
     return command(
             "config delete", "deletes a key on the nodes of a product", PublishCommands::delete)
+        .options(withDryRun(Publication.OPTIONS))
         .arguments("PRODUCT KEY");
   }
 

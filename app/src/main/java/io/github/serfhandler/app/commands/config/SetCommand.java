@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The command {@code config set}: makes {@link MemberChange}s in the newest content, and publishes
- * the result. Stateless.
+ * The command {@code config set}: makes {@link MemberChange}s in the newest content, or in a new
+ * key, and publishes the result. Stateless.
  *
  * <p>If somebody else publishes meanwhile, the changes are made again in that version, so that both
  * last. Only if the other one has changed the same members, this fails.
@@ -36,9 +36,9 @@ final class SetCommand {
     List<Setting<?>> options = new ArrayList<>(List.of(REMOVE));
     options.addAll(Publication.ROLLING_OPTIONS);
     return PublishCommands.command(
-            "config set", "changes members of a key and publishes it", SetCommand::set)
+            "config set", "changes members of a key, or makes a new one", SetCommand::set)
         .arguments("PRODUCT KEY [NAME=VALUE] ...")
-        .options(options.toArray(new Setting<?>[0]));
+        .options(PublishCommands.withDryRun(options));
   }
 
   private static int set(Invocation invocation) throws InterruptedException {
@@ -47,11 +47,14 @@ final class SetCommand {
     StringBuilder command = new StringBuilder(LocalCopy.command("set", key));
     changes.forEach(change -> command.append(' ').append(ShellWord.of(change.argument())));
     LocalCopy local = new LocalCopy(invocation);
-    String create = "run it on a node that has it, or create it: " + LocalCopy.command("edit", key);
+    boolean onlyRemoves = invocation.arguments().size() == 2;
     List<MemberChange.Result> first = List.of();
     for (int attempt = 1; ; attempt++) {
-      Update base = local.existing(key, invocation, create);
-      List<MemberChange.Result> results = apply(changes, base.content().orElseThrow());
+      Update base =
+          onlyRemoves
+              ? local.existing(key, invocation, LocalCopy.SEE_LIST)
+              : local.newest(key, invocation).orElse(Update.ofDeletion(key, 0));
+      List<MemberChange.Result> results = apply(changes, base.content().orElse(JsonObject.EMPTY));
       Optional<JsonObject> content = Optional.of(results.get(results.size() - 1).content());
       try {
         local.checkRules(base, content);
@@ -60,7 +63,11 @@ final class SetCommand {
         } else {
           requireSame(first, results, base);
         }
-        List<String> lines = results.stream().map(MemberChange.Result::line).toList();
+        List<String> lines = new ArrayList<>();
+        if (base.isDeletion()) {
+          lines.add(key + " is a new key" + (base.version().number() == 0 ? local.near(key) : ""));
+        }
+        results.forEach(result -> lines.add(result.line()));
         return Publication.run(
             invocation, command.toString(), key, content, Optional.of(base.version()), lines);
       } catch (RejectedException e) {

@@ -159,13 +159,17 @@ class LocalCommandsTest {
     apply(Update.ofDeletion(new Key("shop", "db"), 14));
     assertThat(run("history", "shop", "db").assertDone().out().lines())
         .satisfiesExactly(
-            line -> assertThat(line).matches("VERSION +TIME +ORIGIN +BYTES +SHA256 +STATE"),
-            line -> assertThat(line).matches("14 +2026-11-25T08:30:00Z +event +0 +- +deleted"),
-            line ->
-                assertThat(line).matches("13 +2026-11-25T08:30:00Z +event +25 +[0-9a-f]{12} +kept"),
             line ->
                 assertThat(line)
-                    .matches("12 +2026-11-25T08:30:00Z +event +25 +[0-9a-f]{12} +kept"));
+                    .matches("VERSION +TIME +ORIGIN +BYTES +SHA256 +STATE +BY +MESSAGE"),
+            line ->
+                assertThat(line).matches("14 +2026-11-25T08:30:00Z +event +0 +- +deleted +- +-"),
+            line ->
+                assertThat(line)
+                    .matches("13 +2026-11-25T08:30:00Z +event +25 +[0-9a-f]{12} +kept +- +-"),
+            line ->
+                assertThat(line)
+                    .matches("12 +2026-11-25T08:30:00Z +event +25 +[0-9a-f]{12} +kept +- +-"));
     assertThat(run("history", "shop", "db", "--format=json").assertDone().out())
         .contains("\"state\": \"deleted\"")
         .containsPattern("\"sha256\": \"[0-9a-f]{64}\"");

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.commands.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.config.ConfigMessage;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
@@ -34,6 +35,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests {@code config publish} and {@code config delete} with a fake agent. */
 class PublishCommandTest {
+  private static final int AUTHOR_BYTES = (",\"by\":\"" + Invocation.user() + "@node1\"").length();
+
   private static final JsonObject CONTENT =
       JsonValue.parse("{\"user\": \"me\", \"port\": 5432}").asObject();
 
@@ -70,7 +73,9 @@ class PublishCommandTest {
     assertThat(update).isEqualTo(Update.of(new Key("shop", "db"), 13, CONTENT));
     assertThat(fleet.event().field("Name")).isEqualTo("config_updated");
     assertThat(fleet.event().field("Coalesce")).isEqualTo(false);
-    assertThat(run.out()).isEqualTo("published shop/db version 13 (event, 58 of 462 bytes)\n");
+    assertThat(run.out())
+        .isEqualTo(
+            "published shop/db version 13 (event, %d of 462 bytes)\n".formatted(58 + AUTHOR_BYTES));
   }
 
   /** Serf forgets the message, so it would be lost. */
@@ -391,12 +396,13 @@ class PublishCommandTest {
     assertThat(run.out())
         .isEqualTo(
             """
-            published shop/db version 13 (query, 67 of 881 bytes)
+            published shop/db version 13 (query, %d of 881 bytes)
             NODE     RESULT     REASON
             node10   applied    -
             node1    silent     no serf-handler answers there
             node2    rejected   user is missing
-            """);
+            """
+                .formatted(67 + AUTHOR_BYTES));
     assertThat(run.err())
         .isEqualTo(
             "serf-handler: 2 of 3 nodes have not confirmed it; fix what the reasons say,"
@@ -525,7 +531,7 @@ class PublishCommandTest {
         .isEqualTo(
             """
             {
-                "bytes": 67,
+                "bytes": %d,
                 "key": "db",
                 "nodes": [
                     {
@@ -550,7 +556,8 @@ class PublishCommandTest {
                 "version": 13,
                 "way": "query"
             }
-            """);
+            """
+                .formatted(67 + AUTHOR_BYTES));
   }
 
   @Test

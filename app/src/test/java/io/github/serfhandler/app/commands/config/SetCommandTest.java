@@ -3,6 +3,7 @@ package io.github.serfhandler.app.commands.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Replica;
@@ -11,6 +12,8 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonValue;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -107,16 +110,48 @@ class SetCommandTest {
 
   @Test
   void explainsWhatIsWrong() {
-    set("bd", "port=1").assertFailed(1, "there is no record of shop/bd", "did you mean shop/db?");
-    set("db.json", "port=1").assertFailed(1, "there is no record", "did you mean shop/db?");
-    set("cache", "port=1")
-        .assertFailed(
-            1,
-            "shop/cache",
-            "; run it on a node that has it, or create it: serf-handler config edit shop cache");
+    set("bd", "--remove=port").assertFailed(1, "no record of shop/bd", "did you mean shop/db?");
     set("db").assertFailed(2, "NAME=VALUE is missing, as port=5433");
     set("db", "port", "5433").assertFailed(2, "write one argument: port=5433");
     set("db", "port=high").assertFailed(1, "port: it is a number", "'port:=\"high\"'");
     fleet.assertNothingSent();
+  }
+
+  @Test
+  void makesANewKeyFromFiles() throws IOException {
+    var unused = fleet.doesNotHold("node2");
+    Path cert = Files.writeString(folder.resolve("cert.pem"), "one\ntwo\n");
+
+    assertThat(set("bd", "cert@" + cert, "port=1").assertDone().out())
+        .startsWith("shop/bd is a new key; did you mean shop/db?\ncert: new\n")
+        .contains("published shop/bd version 1");
+    assertThat(FakeFleet.message(fleet.event()).update().content())
+        .contains(JsonValue.parse("{\"cert\": \"one\\ntwo\\n\", \"port\": 1}").asObject());
+  }
+
+  @Test
+  void namesTheNodesThatKeepNoMessage() {
+    var unused = fleet.answer("config_status", "node10", "{\"products\":[]}");
+
+    assertThat(set("db", "port=1", "--dry-run").out())
+        .containsPattern("node10 +unknown +its serf-handler is older");
+    fleet.assertNoEvent();
+    assertThat(set("db", "port=1", "-m", "a test").err())
+        .endsWith("keeps neither author nor message, on: node10\n");
+    assertThat(FakeFleet.message(fleet.event()).update().authorship().message())
+        .isEqualTo("a test");
+  }
+
+  @Test
+  void leavesOutAMessageThatHasNoRoom() {
+    Run run = set("db", "user=" + "x".repeat(700), "-m", "y".repeat(200));
+
+    assertThat(run.status()).as(run.toString()).isZero();
+    assertThat(run.err()).contains("the message has no room");
+    Authorship sent =
+        FakeFleet.message(fleet.queries("config_updated").get(0)).update().authorship();
+    assertThat(sent.by()).endsWith("@node1");
+    assertThat(sent.message()).isEmpty();
+    set("db", "port=1", "-m", "y".repeat(201)).assertFailed(2, "more than 200 characters");
   }
 }

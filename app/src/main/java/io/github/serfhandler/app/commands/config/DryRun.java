@@ -1,0 +1,158 @@
+package io.github.serfhandler.app.commands.config;
+
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.text.LineDiff;
+import io.github.serfhandler.app.text.NodeReasons;
+import io.github.serfhandler.app.wiring.Wiring;
+import io.github.serfhandler.catalog.NaturalOrder;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.config.ConfigEvent;
+import io.github.serfhandler.config.ConfigMessage;
+import io.github.serfhandler.config.Preview;
+import io.github.serfhandler.config.Publisher;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+
+/**
+ * The option {@code --dry-run}: prints the difference that an update makes, which nodes accept it,
+ * and what follows it there. Changes nothing. Not thread-safe.
+ */
+final class DryRun {
+  static final Setting<Boolean> OPTION =
+      Setting.ofSwitch(
+          "--dry-run", "print the difference, who accepts it and what restarts; change nothing");
+
+  private static final String REJECTS = "rejects";
+
+  private final Invocation invocation;
+  private final Fleet fleet;
+  private final LocalCopy local;
+
+  /** What a node says: {@code accepts}, {@code rejects}, {@code unknown} or {@code absent}. */
+  private record Result(String word, String reason) {}
+
+  DryRun(Invocation invocation, Fleet fleet, LocalCopy local) {
+    this.invocation = invocation;
+    this.fleet = fleet;
+    this.local = local;
+  }
+
+  /**
+   * Prints what an update would do, and fails if a node would reject it.
+   *
+   * @param isUnchanged whether the nodes have its content already
+   * @param earlier the nodes that do not know the question
+   */
+  int run(Update update, boolean isUnchanged, boolean showsDifference, Set<String> earlier)
+      throws InterruptedException {
+    SortedMap<String, Result> results = isUnchanged ? new TreeMap<>() : ask(update, earlier);
+    List<String> difference = showsDifference && !isUnchanged ? difference(update) : List.of();
+    Rows rows = new Rows("node", "result", "reason");
+    if (invocation.value(Rows.FORMAT)) {
+      results.forEach((node, result) -> rows.add(node, result.word(), result.reason()));
+      invocation.printData(
+          JsonObject.builder()
+              .put("product", update.key().product())
+              .put("key", update.key().name())
+              .put("version", update.version().number())
+              .put("state", isUnchanged ? "unchanged" : "dry-run")
+              .put("diff", JsonArray.ofTexts(difference))
+              .put("nodes", rows.json())
+              .build()
+              .indented());
+    } else {
+      invocation.printDiff(difference);
+      invocation.print(
+          isUnchanged
+              ? "unchanged " + update + ": the nodes have this content"
+              : "would publish " + update + " (dry run)");
+      Map<Result, List<String>> alike = new LinkedHashMap<>();
+      results.forEach(
+          (node, result) -> alike.computeIfAbsent(result, same -> new ArrayList<>()).add(node));
+      alike.forEach(
+          (result, nodes) -> rows.add(NodeReasons.names(nodes), result.word(), result.reason()));
+      if (!rows.isEmpty()) {
+        rows.printTable(invocation.out());
+      }
+    }
+    long rejecting = results.values().stream().filter(one -> one.word().equals(REJECTS)).count();
+    if (rejecting > 0) {
+      throw new FailedException(
+          "%d of %d nodes would reject %s; fix what the reasons say"
+              .formatted(rejecting, results.size(), update.key()));
+    }
+    return ExitStatus.DONE;
+  }
+
+  private List<String> difference(Update update) throws InterruptedException {
+    Optional<Update> old = local.newest(update.key(), invocation);
+    return LineDiff.of(
+        old.map(Update::toString).orElse("/dev/null"),
+        LocalCommands.lines(old.flatMap(Update::content)),
+        update.toString(),
+        LocalCommands.lines(update.content()));
+  }
+
+  private SortedMap<String, Result> ask(Update update, Set<String> earlier) {
+    Publisher.Message unused = fleet.messageOf(update); // Fails if it is too long.
+    SortedMap<String, Result> results = new TreeMap<>(NaturalOrder.INSTANCE);
+    SortedSet<String> asked = Fleet.names();
+    for (String node : fleet.of(update.key().product())) {
+      if (earlier.contains(node)) {
+        results.put(node, new Result("unknown", "its serf-handler is older, and cannot tell"));
+      } else if (fleet.runsNone(node)) {
+        results.put(node, new Result("absent", Fleet.NEVER_RAN));
+      } else {
+        results.put(node, new Result("unknown", "no answer in time"));
+        asked.add(node);
+      }
+    }
+    Optional<String> signature =
+        fleet
+            .signer(Fleet.Answers.NONE)
+            .map(key -> key.signTurn(update.key(), update.version(), Preview.SIGNED_TEXT));
+    String name = ConfigEvent.PREVIEW.wireName();
+    byte[] whole = ConfigMessage.ofPreview(update, signature, true);
+    boolean fits =
+        whole.length <= Wiring.limits(invocation.settings()).roomInQuery(name, fleet.self());
+    Payload question = Payload.of(fits ? whole : ConfigMessage.ofPreview(update, signature, false));
+    if (!asked.isEmpty()) {
+      fleet
+          .query(QueryRequest.builder(name).payload(question), asked, /* isForAll= */ false)
+          .answers()
+          .forEach((node, answer) -> results.put(node, result(answer, fits)));
+    }
+    return results;
+  }
+
+  private static Result result(Payload answer, boolean isChecked) {
+    try {
+      Preview preview = Preview.parse(answer.bytes());
+      if (!preview.rejection().isEmpty()) {
+        return new Result(REJECTS, preview.rejection());
+      }
+      String effects = preview.effects().isEmpty() ? "nothing restarts" : preview.effects();
+      return isChecked
+          ? new Result("accepts", effects)
+          : new Result("unknown", "too long to ask its rules; " + effects);
+    } catch (JsonException e) {
+      return new Result("unknown", "it answered: " + Fleet.firstLine(answer));
+    }
+  }
+}
