@@ -95,6 +95,10 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   @GuardedBy("this")
   private final Map<String, Copy> copies = new HashMap<>();
 
+  /** Of all copies, in bytes. */
+  @GuardedBy("this")
+  private long size;
+
   /** The services in the copies, by their texts. In a large cluster, many nodes run the same. */
   @GuardedBy("this")
   private final Map<String, RecordedService> known = new WeakHashMap<>();
@@ -211,13 +215,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   /** Keeps a copy. If all together are too large, the largest leave. */
   @GuardedBy("this")
   private void keep(Copy copy) {
-    copies.put(copy.record.node(), copy);
+    size += size(copy) - size(copies.put(copy.record.node(), copy));
     awaited.remove(copy.record.node());
     isChanged = true;
-    long size = 0;
-    for (Copy one : copies.values()) {
-      size += one.record.size() + COPY_SIZE;
-    }
     String self = own;
     while (size > MAX_SIZE) {
       NodeRecord largest =
@@ -231,8 +231,11 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
           "no memory for %s with %d bytes, so only the services in its tags are known; set SERF_HANDLER_HEAP in the environment"
               .formatted(largest, largest.size()));
       drop(largest.node());
-      size -= largest.size() + COPY_SIZE;
     }
+  }
+
+  private static int size(@Nullable Copy copy) {
+    return copy == null ? 0 : copy.record.size() + COPY_SIZE;
   }
 
   /** Takes a copy from a file. */
@@ -266,7 +269,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
 
   @GuardedBy("this")
   private void drop(String node) {
-    copies.remove(node);
+    size -= size(copies.remove(node));
     awaited.put(node, nanoTime.getAsLong() - LATE_NANOS - 1); // Its tags count from now on.
     isChanged = true;
   }

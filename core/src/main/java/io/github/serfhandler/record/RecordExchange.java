@@ -618,17 +618,18 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     List<String> older = new ArrayList<>();
     long next = WorkerThread.NEVER;
     synchronized (this) {
-      for (Map.Entry<String, Question> one : List.copyOf(questions.entrySet())) {
+      for (var all = questions.entrySet().iterator(); all.hasNext(); ) {
+        Map.Entry<String, Question> one = all.next();
         String node = one.getKey();
         Question question = one.getValue();
         if (question.due - now <= 0) {
           if (node.equals(self)) {
-            questions.remove(node);
+            all.remove();
             hasStarted = true;
             continue;
           } else if (question.isAnswered
               || (question.isCheck ? !isAlive(node) : question.attempts > 0 && !isMissing(node))) {
-            questions.remove(node); // It has gone, or its tags have changed back.
+            all.remove(); // It has gone, or its tags have changed back.
             continue;
           } else if (question.isCheck && question.attempts == CHECKS) {
             older.add(node);

@@ -32,6 +32,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RecordSimulationTest {
   private static final int NODES = Integer.getInteger("nodes", 6);
 
+  /** How long nothing changes before the nodes are compared. */
+  private static final Duration REST = Duration.ofMinutes(Integer.getInteger("minutes", 120));
+
   /** Does not fit into a packet. */
   private static final String LONG =
       new Random(1).ints(1_500, 'a', 'z').mapToObj(Character::toString).collect(joining());
@@ -63,14 +66,14 @@ class RecordSimulationTest {
       fleet.pass(Duration.ofMillis(random.nextInt(i % 10 == 0 ? 60_000 : 600)));
     }
     fleet.divide(false);
-    fleet.pass(Duration.ofHours(2));
+    fleet.pass(REST);
     check();
     for (Peer peer : fleet.peers) {
       if (peer.status == MemberStatus.ALIVE && !peer.runs()) {
         peer.start();
       }
     }
-    fleet.pass(Duration.ofHours(2));
+    fleet.pass(REST);
     check();
   }
 
