@@ -64,9 +64,17 @@ public final class SerfCluster
     return startAll(List.of(options)).get(0);
   }
 
+  /** The same with another program than {@code serf} on the path, such as another version. */
+  public SerfNode start(SerfOptions options, Path serf) {
+    return startAll(List.of(options), serf).get(0);
+  }
+
   /** Starts agents in parallel and waits until all answer. They are not joined. */
   public List<SerfNode> startAll(List<SerfOptions> options) {
-    Path serf = ShortCommand.find("serf", "apt-get install -y serf");
+    return startAll(options, ShortCommand.find("serf", "apt-get install -y serf"));
+  }
+
+  private List<SerfNode> startAll(List<SerfOptions> options, Path serf) {
     List<SerfNode> started = new ArrayList<>();
     for (SerfOptions each : options) {
       SerfNode node = new SerfNode(serf, each, LoopbackAddress.lease(), newFolder());
