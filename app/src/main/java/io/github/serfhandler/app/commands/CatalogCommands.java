@@ -251,12 +251,13 @@ final class CatalogCommands {
   static Command nodes() {
     return new Command("nodes", "prints the nodes of the cluster", CatalogCommands::nodes)
         .options(Rows.FORMAT)
-        .settings("rpc");
+        .settings("rpc conf_dir");
   }
 
   private static int nodes(Invocation invocation) {
     try (SerfClient client = Wiring.client(invocation.settings())) {
-      nodes(Catalog.of(client.members()), invocation.value(Rows.FORMAT)).print(invocation);
+      Catalog members = Wiring.records(invocation.settings()).apply(Catalog.of(client.members()));
+      nodes(members, invocation.value(Rows.FORMAT)).print(invocation);
     }
     return ExitStatus.DONE;
   }

@@ -5,6 +5,7 @@ import io.github.serfhandler.app.settings.FileRights;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -57,7 +58,9 @@ public final class Doctor {
     awaitStart();
     run("resident agent", status::resident);
     Optional<AgentChecks.Report> report = AgentChecks.run(settings, found);
-    Catalog catalog = Catalog.of(report.map(AgentChecks.Report::members).orElse(List.of()));
+    Catalog catalog =
+        Wiring.records(settings)
+            .apply(Catalog.of(report.map(AgentChecks.Report::members).orElse(List.of())));
     run(
         "problems",
         () -> status.problems(settings, report.map(agent -> agent.stats().agentName())));

@@ -36,7 +36,7 @@ _serf_handler() {
 |agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-auth-file=;FILE
 |agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-agent-uid=;
 |agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-timeout=;
-|agent|event|members|render|etcd|status|services|checks|why|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
+|agent|event|members|render|etcd|status|services|nodes|checks|why|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
 |agent|event|members|render|etcd|services|why|config publish|config set|config edit|config rollback|config delete|config import|doctor|;--products=;
 |agent|event|members|render|services|why|doctor|;--observe=;
 |agent|drain|undrain|doctor|;--service=;

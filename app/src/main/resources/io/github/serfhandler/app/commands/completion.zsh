@@ -32,7 +32,7 @@ _serf-handler() {
     flags+=('*--rpc-agent-uid=[user ID of the Serf agent, if it is neither root nor this user]:N:()')
   [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--rpc-timeout=[longest wait for the agent to connect or to answer (default 10s)]:DURATION:()')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'checks'|'why'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
     flags+=('*--conf-dir=[directory that the files are written to (default conf)]:DIR:_files')
   [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'services'|'why'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'doctor') ]] &&
     flags+=('*--products=[products to subscribe to (default\: the tag products of the local agent)]:NAME\[\:NAME...\]:()')

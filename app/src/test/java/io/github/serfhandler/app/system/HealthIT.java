@@ -352,4 +352,26 @@ class HealthIT {
     assertThat(tag("down")).isEmpty();
     assertThat(tag("svc")).isEqualTo(services);
   }
+
+  @Test
+  void servicesWithoutSpaceInTheTagsCountLikeAllOthers() throws IOException {
+    StringBuilder settings = new StringBuilder("services:\n");
+    for (int i = 1; i <= 100; i++) {
+      settings.append("  - {name: s%d, port: %d}\n".formatted(i, i));
+    }
+    PackagedProgram unused = agent(settings.toString());
+    second.setTag("svc", "shop/s100:100");
+    other.awaitNodes("shop", "s100", "a1", "a2");
+    Waiting.until(
+        "all services",
+        () -> assertThat(run("doctor").out()).contains("products: shop; services: 100"));
+    assertThat(run("nodes", "--format=json").out()).contains("shop/s99:99");
+    assertThat(tag("svc")).contains("s1:1,").doesNotContain("s100");
+
+    Run drained = run("drain", "s100", "--wait", Waiting.PATIENT);
+    assertThat(drained.status()).as(drained.toString()).isZero();
+    assertThat(other.nodes("shop", "s100")).containsExactly("a2");
+    assertThat(run("undrain", "s100").status()).isZero();
+    other.awaitNodes("shop", "s100", "a1", "a2");
+  }
 }
