@@ -680,7 +680,7 @@ final class FileGroup {
           problem.toString(),
           isRejected ? "its check rejects it: " + problem.cause() : problem.reason(),
           warned,
-          isStopped());
+          program == null ? GroupStatus.Contact.POSSIBLE : program.contact());
     }
 
     /** Schedules the replacement of what another program has written. */

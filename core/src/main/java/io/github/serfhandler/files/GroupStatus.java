@@ -51,19 +51,33 @@ public record GroupStatus(
     FAILED
   }
 
+  /** What was found at the socket of the program that is updated with a file. */
+  public enum Contact {
+    /** It runs, or nothing is known. */
+    POSSIBLE,
+    /** It has ended. */
+    STOPPED,
+    /** It has not started, or runs without this socket. */
+    NO_SOCKET
+  }
+
   /**
    * The state of a file. Immutable.
    *
    * @param reason why the file was rejected or failed, with what its check printed; otherwise empty
    * @param cause the same in one line
    * @param isDisputed whether another program writes the file, too
-   * @param isStopped whether the program that is updated with it has ended
+   * @param contact whether the program that is updated with it runs
    */
   public record FileStatus(
-      Path path, State state, String reason, String cause, boolean isDisputed, boolean isStopped) {
+      Path path, State state, String reason, String cause, boolean isDisputed, Contact contact) {
     /** Creates the state of a file whose program runs, or is not known. */
     public FileStatus(Path path, State state, String reason, String cause, boolean isDisputed) {
-      this(path, state, reason, cause, isDisputed, /* isStopped= */ false);
+      this(path, state, reason, cause, isDisputed, Contact.POSSIBLE);
+    }
+
+    private boolean isStopped() {
+      return contact == Contact.STOPPED;
     }
 
     /** Returns the name without its directory. */
@@ -83,7 +97,7 @@ public record GroupStatus(
       } else if (!reason.isEmpty()) {
         found.add(Problem.warning(Kind.FILE, name() + " waits for configuration").because(cause));
       }
-      if (isStopped) { // No other program is updated while it runs.
+      if (isStopped()) { // No other program is updated while it runs.
         found.add(
             Problem.critical(Kind.FILE, "HAProxy does not run")
                 .because(
@@ -146,7 +160,13 @@ public record GroupStatus(
     }
     // A program that does not run needs no reload: it reads its file when it starts.
     boolean isStopped = !files.isEmpty() && files.stream().allMatch(FileStatus::isStopped);
-    if (!cause.isEmpty() && !isStopped) {
+    if (!cause.isEmpty() && files.stream().anyMatch(file -> file.contact == Contact.NO_SOCKET)) {
+      found.add(
+          Problem.critical(Kind.FILE, "HAProxy does not run, or not with " + name)
+              .because(cause)
+              .fix(
+                  "start it; if that fails, its log says why: systemctl reload-or-restart haproxy"));
+    } else if (!cause.isEmpty() && !isStopped) {
       found.add(
           files.isEmpty()
               ? Problem.critical(Kind.HANDLER, name + " fails")

@@ -2,7 +2,9 @@ package io.github.serfhandler.files;
 
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.exec.Problem;
+import io.github.serfhandler.files.GroupStatus.Contact;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
+import io.github.serfhandler.files.LiveUpdate.NoSocketException;
 import io.github.serfhandler.files.LiveUpdate.NotRunningException;
 import io.github.serfhandler.util.RetrySchedule;
 import io.github.serfhandler.util.WorkerThread;
@@ -38,7 +40,7 @@ final class LiveProgram {
   private final Problem problem;
   private @Nullable Snapshot sent;
   private boolean fileReplaced;
-  private boolean isStopped;
+  private Contact contact = Contact.POSSIBLE;
   private boolean needsReload;
 
   /** How many reloads have succeeded since the program needs one. */
@@ -89,13 +91,17 @@ final class LiveProgram {
       return;
     }
     sent = snapshot;
-    boolean wasStopped = isStopped;
-    isStopped = false;
+    boolean wasStopped = contact != Contact.POSSIBLE;
+    contact = Contact.POSSIBLE;
     LiveUpdate.Result result;
     try {
       result = worker.interruptibly(() -> update.update(snapshot));
     } catch (LiveUpdateException e) {
-      isStopped = e instanceof NotRunningException;
+      if (e instanceof NotRunningException) {
+        contact = Contact.STOPPED;
+      } else if (e instanceof NoSocketException) {
+        contact = Contact.NO_SOCKET;
+      }
       reportUnreachable(String.valueOf(e.getMessage()));
       return;
     } catch (RuntimeException | Error e) { // A bug, or no thread: the others go on.
@@ -162,7 +168,7 @@ final class LiveProgram {
 
   private void reportUnreachable(String reason) {
     schedule.failed(now());
-    if (isStopped) {
+    if (contact != Contact.POSSIBLE) {
       schedule.schedule(now(), STOPPED_RETRY);
     }
     unreached = List.of(); // Nobody knows.
@@ -190,7 +196,12 @@ final class LiveProgram {
 
   /** Returns whether it did not run at the last update. */
   boolean isStopped() {
-    return isStopped;
+    return contact == Contact.STOPPED;
+  }
+
+  /** Returns what the last update found at its socket. */
+  Contact contact() {
+    return contact;
   }
 
   /** Returns why it cannot be updated; empty if it can. */

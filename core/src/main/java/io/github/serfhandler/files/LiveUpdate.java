@@ -86,4 +86,14 @@ public interface LiveUpdate {
       super(message, cause);
     }
   }
+
+  /** The program has probably not started; but one that runs with an older file uses services. */
+  final class NoSocketException extends LiveUpdateException {
+    private static final long serialVersionUID = 1L;
+
+    /** Creates the exception with its cause. */
+    public NoSocketException(String message, Throwable cause) {
+      super(message, cause);
+    }
+  }
 }

@@ -16,6 +16,9 @@ import java.util.stream.Stream;
  * @param isRejected whether they reject the check as such, so that they are used without one
  */
 public record Unreached(String service, SortedMap<String, String> reasons, boolean isRejected) {
+  /** How a reason begins if the instance takes connections, and its answer is the fault. */
+  public static final String ANSWERS = "it answers ";
+
   public Unreached {
     reasons = Collections.unmodifiableSortedMap(new TreeMap<>(reasons));
   }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.fleet;
 
+import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
@@ -136,8 +137,12 @@ public record ServiceUse(
     if (isGuess) {
       return "open its port for this node, or say in the setting uses which services it needs";
     }
-    List<String> reasons = List.copyOf(unreached.values());
-    if (reasons.stream().anyMatch(reason -> reason.startsWith("L7"))) {
+    return remedy(service, unreached.values());
+  }
+
+  /** Returns what mends it if a service is not reached for these reasons. */
+  static String remedy(String service, Collection<String> reasons) {
+    if (reasons.stream().anyMatch(reason -> reason.startsWith(Unreached.ANSWERS))) {
       return "see each step there: serf-handler why " + service;
     } else if (reasons.stream().anyMatch(reason -> reason.contains(AT))) {
       return "announce an address that other machines reach, or open the way to this one";

@@ -62,10 +62,10 @@ public final class HaproxyUpdater implements LiveUpdate {
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
   /** The answers 400 Bad Request and 421 Misdirected Request to a check. */
-  private static final Pattern REJECTED = Pattern.compile("^L7[A-Z]+/4(?:00|21)\\b");
+  private static final Pattern REJECTED = Pattern.compile("^(?:\\* )?L7[A-Z]+/4(?:00|21)\\b");
 
-  /** The result of a check that has no connection, with what the system says about it. */
-  private static final Pattern CONNECTION = Pattern.compile("(?:\\* )?L4(CON|TOUT)(?:, )?(.*)");
+  /** The result of a check: HAProxy's code, the status of the answer, and a description. */
+  private static final Pattern RESULT = Pattern.compile("(?:\\* )?(\\w+)/?(\\d*)(?:, )?(.*)");
 
   private static final Set<MemberStatus> GRACEFUL =
       Set.of(MemberStatus.ALIVE, MemberStatus.LEAVING, MemberStatus.LEFT);
@@ -177,7 +177,7 @@ public final class HaproxyUpdater implements LiveUpdate {
         }
         long since = server.stopped() ? stoppedSince.getOrDefault(server.path(), now) : now;
         if (REJECTED.matcher(check).find()) {
-          rejections.put(node, check);
+          rejections.put(node, cause(check));
         } else if (now - since >= PATIENCE.toNanos()) {
           reasons.put(node, cause(check));
         }
@@ -195,15 +195,23 @@ public final class HaproxyUpdater implements LiveUpdate {
     return unreached;
   }
 
-  /** Returns the result of a check without HAProxy's codes for a connection. */
-  private static String cause(String check) {
-    Matcher code = CONNECTION.matcher(check);
-    if (!code.matches()) {
-      return check.matches("(\\* )?L[467]OK.*") ? "it answers again" : check;
-    } else if (!code.group(2).isEmpty()) {
-      return code.group(2).toLowerCase(Locale.ROOT);
+  /** Returns the result of a check without HAProxy's codes (management guide, 9.1). */
+  static String cause(String check) {
+    Matcher result = RESULT.matcher(check);
+    if (!result.matches()) {
+      return check;
     }
-    return code.group(1).equals("TOUT") ? Connections.NO_ANSWER : "no connection";
+    String detail = result.group(3).toLowerCase(Locale.ROOT);
+    return switch (result.group(1)) {
+      case "L4OK", "L6OK", "L7OK", "L7OKC" -> Unreached.ANSWERS + "again";
+      case "L4TOUT" -> detail.isEmpty() ? Connections.NO_ANSWER : detail;
+      case "L4CON", "SOCKERR" -> detail.isEmpty() ? "no connection" : detail;
+      case "L6TOUT", "L7TOUT" -> Unreached.ANSWERS + "too late";
+      case "L6RSP" -> Unreached.ANSWERS + "without valid TLS";
+      case "L7RSP" -> Unreached.ANSWERS + "in another protocol, or not as expected";
+      case "L7STS" -> Unreached.ANSWERS + "with the status " + result.group(2);
+      default -> check;
+    };
   }
 
   /**
@@ -256,7 +264,7 @@ public final class HaproxyUpdater implements LiveUpdate {
                   "HAProxy's own check of "
                       + path
                       + " fails"
-                      + (check.isEmpty() ? "" : ": " + check))
+                      + (check.isEmpty() ? "" : ": " + cause(check)))
               .fix(
                   "connect from this node, and check the network between them: curl -m 5 %s:%d"
                       .formatted(server.addr(), server.port())));

@@ -1,6 +1,7 @@
 package io.github.serfhandler.haproxy;
 
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
+import io.github.serfhandler.files.LiveUpdate.NoSocketException;
 import io.github.serfhandler.files.LiveUpdate.NotRunningException;
 import io.github.serfhandler.util.TimedExchange;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -67,6 +69,13 @@ final class RuntimeSocket {
               .formatted(socket, timeout.toMillis()),
           e);
     } catch (IOException e) {
+      if (Files.notExists(socket)) {
+        throw new NoSocketException(
+            ("cannot connect to HAProxy at %s: the socket is missing; check that it runs with this"
+                    + " stats socket")
+                .formatted(socket),
+            e);
+      }
       String message =
           ("cannot connect to HAProxy at %s: %s; check that it runs with this stats socket, and"
                   + " that this user may write to it")

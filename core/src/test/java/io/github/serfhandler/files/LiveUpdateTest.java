@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
+import io.github.serfhandler.files.LiveUpdate.NoSocketException;
 import io.github.serfhandler.files.LiveUpdate.NotRunningException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -33,11 +34,14 @@ class LiveUpdateTest {
     Result standing = FINE;
     Optional<String> failure = Optional.empty();
     boolean isStopped;
+    boolean hasSocket = true;
 
     @Override
     public Result update(Snapshot snapshot) throws LiveUpdateException {
       snapshots.add(snapshot.self());
-      if (failure.isPresent()) {
+      if (!hasSocket) {
+        throw new NoSocketException("the socket is missing", new IOException("no such file"));
+      } else if (failure.isPresent()) {
         throw isStopped
             ? new NotRunningException(failure.get(), new IOException("refused"))
             : new LiveUpdateException(failure.get());
@@ -222,6 +226,24 @@ class LiveUpdateTest {
         .endsWith("systemctl start haproxy");
     liveUpdate.failure = Optional.empty();
     fixture.outcome = what -> FileGroupFixture.exited(0);
+    fixture.pass(Duration.ofSeconds(2));
+    assertThat(fixture.group.status().problems()).isEmpty();
+  }
+
+  @Test
+  void namesAProgramWithoutItsSocketWhichMayStillUseServices() {
+    FileGroupFixture fixture = fixture();
+    fixture.offer("0");
+    liveUpdate.hasSocket = false;
+    fixture.offer("1");
+    fixture.pass(Duration.ofMinutes(10));
+    assertThat(fixture.group.status().problems())
+        .singleElement()
+        .asString()
+        .startsWith("HAProxy does not run, or not with ")
+        .contains("the socket is missing");
+    assertThat(fixture.group.pending()).isNotEmpty();
+    liveUpdate.hasSocket = true;
     fixture.pass(Duration.ofSeconds(2));
     assertThat(fixture.group.status().problems()).isEmpty();
   }

@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
+import io.github.serfhandler.files.LiveUpdate.NoSocketException;
 import io.github.serfhandler.files.LiveUpdate.NotRunningException;
 import io.github.serfhandler.files.LiveUpdate.Result;
 import io.github.serfhandler.testkit.FreePort;
@@ -240,6 +241,11 @@ class HaproxyUpdaterIT {
       found.add(unreached(both));
     }
     assertThat(found).containsExactly("", "[n1]", "[n1]", "[n1, n2]");
+    live = new HaproxyUpdater(settings, Duration.ofSeconds(5), time::get);
+    assertThat(unreached(both)).as("after a restart of serf-handler").isEqualTo("[n1, n2]");
+    assertThat(live.unused("shop", "web", both.view().instances("shop", "web")).values())
+        .hasSize(2)
+        .noneMatch(problem -> problem.text().matches(".*L[467][A-Z].*"));
     command("set server %s health up", one);
     command("set server %s health up", two);
     assertThat(unreached(both)).isEmpty();
@@ -291,6 +297,9 @@ class HaproxyUpdaterIT {
     assertThatThrownBy(() -> live.update(HaproxySnapshots.of(at(one))))
         .isInstanceOf(NotRunningException.class)
         .hasMessageContaining("check that it runs");
+    Files.delete(dir.resolve("s")); // As after a reboot.
+    assertThatThrownBy(() -> live.update(HaproxySnapshots.of(at(one))))
+        .isInstanceOf(NoSocketException.class);
     haproxy.restart();
     Result standing = live.update(HaproxySnapshots.of(at(one)));
     assertThat(standing.needsReload()).isFalse();

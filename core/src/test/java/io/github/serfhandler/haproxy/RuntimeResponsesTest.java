@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RuntimeResponsesTest {
@@ -109,5 +110,21 @@ class RuntimeResponsesTest {
     assertThatThrownBy(() -> Bind.parse(text, Optional.empty()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          L4CON, Connection refused | connection refused
+          * L4TOUT                  | no answer
+          L7STS/503, HTTP status    | it answers with the status 503
+          L7TOUT                    | it answers too late
+          L6RSP, SSL handshake      | it answers without valid TLS
+          PROCERR/1, of a script    | PROCERR/1, of a script
+          """)
+  void saysTheResultOfACheckInWords(String check, String words) {
+    assertThat(HaproxyUpdater.cause(check)).isEqualTo(words);
   }
 }
