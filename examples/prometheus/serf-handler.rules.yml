@@ -9,13 +9,16 @@ groups:
         for: 1m
         annotations:
           summary: "{{ $labels.problem }}"
-          description: "Where, why and what to do: serf-handler status"
+          description: &details |-
+            {{ range printf "topk(5, max by (nodes, cause, remedy) (serf_handler_problem_info{severity=%q, problem=%q}))" $labels.severity $labels.problem | query | sortByLabel "nodes" -}}
+            {{ with .Labels.nodes }}{{ . }}: {{ end }}{{ with .Labels.cause }}{{ . }}; {{ end }}{{ .Labels.remedy }}
+            {{ else }}Where, why and what to do: serf-handler status{{ end }}
       - alert: SerfWarning
         expr: max by (severity, kind, problem) (serf_handler_problem{severity="warning"}) == 1
         for: 10m
         annotations:
           summary: "{{ $labels.problem }}"
-          description: "Where, why and what to do: serf-handler status"
+          description: *details
       - alert: SerfHandlerDown
         expr: time() - serf_handler_snapshot_timestamp_seconds > 300 or up{job="serf-handler"} == 0
         for: 5m

@@ -140,6 +140,11 @@ public record Problem(
     return kind + " " + (about.isEmpty() ? text : about);
   }
 
+  /** Returns a short name by which nodes tell each other when they found it. */
+  String key() {
+    return Integer.toHexString((identity() + " " + new TreeSet<>(nodes)).hashCode());
+  }
+
   /** Returns what is equal for problems that say the same of different nodes. */
   Problem statement() {
     return new Problem(severity, kind, text, reason, remedy, about, List.of(), 0);

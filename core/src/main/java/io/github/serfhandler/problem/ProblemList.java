@@ -7,6 +7,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.MetricSink;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,7 +23,8 @@ import java.util.function.Supplier;
  * somebody looks. Thread-safe.
  *
  * <p>Problems that say the same of several nodes become one. A problem keeps the time when it was
- * found while it lasts, also over a restart.
+ * found while it lasts, also over a restart. Of one that several nodes find, each shows the time of
+ * the first.
  */
 public final class ProblemList {
   /** The name of the status file of the resident agent, with the members {@code problems}. */
@@ -51,6 +53,9 @@ public final class ProblemList {
 
   private volatile List<Problem> last = List.of();
   private volatile List<Problem> lastOwn = List.of();
+  private volatile Map<String, Long> lastFound = Map.of();
+  private volatile Supplier<Map<String, Long>> elsewhere = Map::of;
+  private final ProblemLabels labels = new ProblemLabels();
   private volatile Runnable onLook = () -> {};
 
   /** Creates a list that asks nobody yet. */
@@ -71,6 +76,19 @@ public final class ProblemList {
   /** The same for problems of the cluster and of other nodes, which name their nodes. */
   public void others(String part, Supplier<List<Problem>> source) {
     others.put(part, source);
+  }
+
+  /** Sets who tells the earliest times that other nodes have as {@link #found}. */
+  public void foundElsewhere(Supplier<Map<String, Long>> source) {
+    elsewhere = source;
+  }
+
+  /**
+   * Returns when this node itself found the problems of the cluster, in milliseconds since 1970, by
+   * short names; the worst first.
+   */
+  public Map<String, Long> found() {
+    return lastFound;
   }
 
   /** Uses the times of an earlier list, as {@link #json} wrote it, for what still lasts. */
@@ -96,15 +114,25 @@ public final class ProblemList {
     long now = clock.millis();
     Map<String, Long> next = new HashMap<>();
     List<Problem> problems = new ArrayList<>();
-    for (Problem problem : found.values()) {
+    Map<String, Long> earlier = elsewhere.get();
+    Map<String, Long> told = new LinkedHashMap<>();
+    for (Problem problem : found.values().stream().sorted(WORST_FIRST).toList()) {
       long first = now - started < START_MILLIS ? 0 : now;
       long since =
           problem.since() > 0 ? problem.since() : times.getOrDefault(problem.identity(), first);
       next.putIfAbsent(problem.identity(), since);
+      if (!ofThisNode.contains(problem.statement()) && problems.size() < MAX_METRICS) {
+        String key = problem.key();
+        if (since > 0 && problem.since() == 0) {
+          told.put(key, since);
+        }
+        long other = earlier.getOrDefault(key, 0L);
+        since = other > 0 && other <= now && (since == 0 || other < since) ? other : since;
+      }
       problems.add(problem.found(since));
     }
     times = next;
-    problems.sort(WORST_FIRST);
+    lastFound = Collections.unmodifiableMap(told);
     last = List.copyOf(problems.subList(0, Math.min(MAX_PROBLEMS, problems.size())));
     lastOwn = last.stream().filter(one -> ofThisNode.contains(one.statement())).toList();
     onLook.run();
@@ -152,7 +180,7 @@ public final class ProblemList {
         (double) problems.stream().filter(problem -> !problem.isNote()).count());
     Set<List<String>> seen = new HashSet<>();
     for (Problem problem : problems) {
-      List<String> labels =
+      List<String> names =
           List.of(
               "severity",
               problem.severity().word(),
@@ -163,12 +191,19 @@ public final class ProblemList {
               "nodes",
               String.join(", ", problem.nodes()));
       // Prometheus rejects all metrics if labels are repeated, as with another reason.
-      if (seen.size() < MAX_METRICS && seen.add(labels)) {
+      if (seen.size() < MAX_METRICS && seen.add(names)) {
         sink.gauge(
             "serf_handler_problem",
             "Always 1; the labels tell what is wrong, and on which nodes.",
             1,
-            labels.toArray(String[]::new));
+            names.toArray(String[]::new));
+        List<String> more = new ArrayList<>(names);
+        more.addAll(labels.of(problem, clock.millis()));
+        sink.gauge(
+            "serf_handler_problem_info",
+            "Always 1; the labels also tell the cause of a problem, and its remedy.",
+            1,
+            more.toArray(String[]::new));
       }
     }
   }

@@ -94,11 +94,32 @@ class ProblemListTest {
           }
         });
     assertThat(gauges)
-        .hasSize(51)
+        .hasSize(101)
         .startsWith(
             "serf_handler_problems 200 ",
             "serf_handler_problem 1 severity critical kind service problem "
                 + DOWN.text()
-                + " nodes web1");
+                + " nodes web1",
+            "serf_handler_problem_info 1 severity critical kind service problem "
+                + DOWN.text()
+                + " nodes web1 cause  remedy see: serf-handler status");
+  }
+
+  @Test
+  void showsTheTimeOfTheNodeThatFoundAProblemFirst() {
+    ProblemList late = new ProblemList(clock);
+    late.others("fleet", () -> others);
+    late.foundElsewhere(list::found);
+    list.foundElsewhere(late::found);
+    clock.advance(Duration.ofMinutes(1));
+    long first = clock.millis();
+    others = List.of(DOWN.on(List.of("web2")));
+    assertThat(list.look("web1")).extracting(Problem::since).containsExactly(first);
+    clock.advance(Duration.ofMinutes(1));
+    assertThat(late.look("lb1")).extracting(Problem::since).containsExactly(first);
+    assertThat(list.look("web1")).extracting(Problem::since).containsExactly(first);
+    assertThat(late.found().values()).as("what it passes on").containsExactly(clock.millis());
+    others = List.of(DOWN.on(List.of("web3")));
+    assertThat(late.look("lb1")).extracting(Problem::since).containsExactly(clock.millis());
   }
 }

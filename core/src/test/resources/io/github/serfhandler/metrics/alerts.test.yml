@@ -18,7 +18,15 @@ tests:
       - {series: 'serf_handler_problem{instance="a", severity="critical", kind="service", problem="shop/web is down"}', values: "1x30"}
       - {series: 'serf_handler_problem{instance="b", severity="critical", kind="service", problem="shop/web is down"}', values: "1x30"}
       - {series: 'serf_handler_problem{instance="b", severity="warning", kind="config", problem="shop/db was edited", nodes="b"}', values: "1x30"}
+      - {series: 'serf_handler_problem_info{instance="b", severity="warning", kind="config", problem="shop/db was edited", nodes="b", cause="it differs", remedy="restore it"}', values: "1x30"}
     alert_rule_test:
+      - alertname: SerfWarning
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, kind: config, problem: shop/db was edited}
+            exp_annotations:
+              summary: shop/db was edited
+              description: "b: it differs; restore it\n"
       - alertname: SerfProblem
         eval_time: 2m
         exp_alerts:
