@@ -199,7 +199,7 @@ public final class ClusterProblems {
     services()
         .forEach(
             (name, service) -> {
-              String count = String.valueOf(inUse.get(name));
+              InUse count = inUse.getOrDefault(name, new InUse(0, 0));
               if (service.inService == 0 && service.reasons.isEmpty()) {
                 lost.computeIfAbsent(service.failed, nodes -> new ArrayList<>()).add(name);
               } else if (service.inService == 0) {
@@ -292,11 +292,16 @@ public final class ClusterProblems {
   }
 
   /** Returns the problem of a service that no alive node has in service. */
-  private static Problem out(String name, Service service, String count) {
+  private static Problem out(String name, Service service, InUse count) {
     Set<String> nodes = new TreeSet<>(service.failed);
     nodes.addAll(service.reasons.keySet());
-    String reason = service.reason(service.reasons.keySet()) + "; " + count;
-    reason += service.isKept && !service.isInUse() ? " nevertheless" : "";
+    String reason =
+        service.reason(service.reasons.keySet())
+            + "; "
+            + (service.isKept && !service.isInUse()
+                ? "%d of %d still get requests, as no other is left"
+                    .formatted(count.used(), count.all())
+                : count);
     Problem problem =
         service.isInUse()
             ? Problem.warning(Kind.SERVICE, drainedText(List.of(name)))

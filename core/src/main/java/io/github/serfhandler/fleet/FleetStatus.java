@@ -1,5 +1,7 @@
 package io.github.serfhandler.fleet;
 
+import static java.util.Objects.requireNonNull;
+
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
@@ -8,6 +10,7 @@ import io.github.serfhandler.fleet.KnownNodes.Port;
 import io.github.serfhandler.fleet.NodeStatus.Keys;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -153,6 +156,22 @@ public record FleetStatus(
   public List<RolloutProgress> rollouts() {
     return RolloutProgress.latest(
         answers.values().stream().flatMap(status -> status.rollouts().stream()).toList());
+  }
+
+  /** Returns when the first node found each problem, for {@link ProblemList#foundElsewhere}. */
+  public Map<String, Long> found() {
+    Map<String, Long> first = new HashMap<>();
+    for (NodeStatus status : answers.values()) {
+      status.found().forEach((problem, time) -> first.merge(problem, time, Math::min));
+    }
+    return first;
+  }
+
+  /** Returns the nodes that use services. */
+  Set<String> users() {
+    Set<String> users = new TreeSet<>(answers.keySet());
+    users.removeIf(node -> !requireNonNull(answers.get(node)).isUser());
+    return users;
   }
 
   /** Returns the nodes, with what this question has shown of them. */
@@ -334,7 +353,9 @@ public record FleetStatus(
         .because(
             "it has ended, hangs, or Serf rejects its key (rpc.auth); nobody checks the services"
                 + " there, or updates files and configuration")
-        .fix("start it if it was stopped; otherwise see why, there: systemctl status serf-handler")
+        .fix(
+            "start it if it was stopped, or give it the rpc_auth of its Serf agent; see which,"
+                + " there: systemctl status serf-handler")
         .on(nodes);
   }
 

@@ -6,7 +6,6 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.Payload;
-import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.json.JsonArray;
@@ -25,78 +24,61 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Which services the nodes use and reach: their answers to the Serf query {@link #QUERY}.
+ * Which services the nodes use and reach: their answers to the Serf query {@link UsesQuery}.
  * Immutable.
  *
  * <pre>{@code
- * ["shop/web"]                                      the question; these come first in the answer
  * {"uses": [["shop/web", "HAProxy", 3, 2, "", {"no answer": ["web2"]}], …], "more": true}
  * }</pre>
  *
  * @param uses by the name of the node that has answered
  * @param cut the nodes that use more services than their answer has room for
+ * @param pending the nodes that are silent, or still connect for a proof
  */
-public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut) {
+public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut, Set<String> pending) {
   /** The name of the query. */
   public static final String QUERY = "service_uses";
 
   /** Before the first question. */
-  public static final FleetUses NONE = new FleetUses(Map.of(), Set.of());
+  public static final FleetUses NONE = new FleetUses(Map.of(), Set.of(), Set.of());
 
   /** Serf allows 1,024 with the name of the node and some numbers. */
   private static final int MAX_BYTES = 860;
 
   /** For the names of the nodes in one entry, and of the services in a question. */
-  private static final int MAX_NAME_BYTES = 300;
+  static final int MAX_NAME_BYTES = 300;
 
   private static final int MAX_TEXT = 80;
   private static final String USES = "uses";
+  private static final String CONNECTING = "connecting";
   private static final String GUESS = "g";
   private static final String DOUBT = "d";
 
   public FleetUses {
     uses = Map.copyOf(uses);
     cut = Set.copyOf(cut);
-  }
-
-  /** Returns the answer of a node to {@link NodeStatus#QUERY} that also says that it is a user. */
-  static byte[] ofUser(byte[] status) {
-    return JsonValue.parse(status)
-        .asObject()
-        .with(USES, JsonValue.of(true))
-        .compact()
-        .getBytes(UTF_8);
-  }
-
-  /** Returns whether an answer is {@link #ofUser}. */
-  static boolean isOfUser(byte[] status) {
-    return JsonValue.parseMessage(status).member(USES).isPresent();
+    pending = Set.copyOf(pending);
   }
 
   /**
-   * Asks nodes that use services.
+   * Asks nodes which services they use.
    *
-   * @param status the services that it names as out of reach come first in the answers
+   * @param question a {@link UsesQuery#request}
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not answer
    */
-  static FleetUses ask(FleetQuery nodes, Set<String> users, FleetStatus status, QueryEnd end) {
-    Set<String> troubled =
-        status.answers().values().stream()
-            .flatMap(answer -> answer.problems().stream())
-            .filter(problem -> problem.kind() == Kind.REACH)
-            .map(Problem::about)
-            .collect(Collectors.toCollection(TreeSet::new));
-    byte[] names = JsonArray.ofTexts(fitting(troubled, MAX_NAME_BYTES)).compact().getBytes(UTF_8);
-    return parse(
-        nodes
-            .only(QueryRequest.builder(QUERY).payload(Payload.of(names)).end(end), users)
-            .answers());
+  public static FleetUses ask(FleetQuery nodes, Set<String> asked, QueryRequest.Builder question) {
+    Map<String, Payload> answers = nodes.only(question, asked).answers();
+    FleetUses found = parse(answers);
+    Set<String> open = new HashSet<>(asked);
+    open.removeAll(answers.keySet());
+    open.addAll(found.pending);
+    return new FleetUses(found.uses, found.cut, open);
   }
 
-  private static List<String> fitting(Collection<String> names, int bytes) {
+  static List<String> fitting(Collection<String> names, int bytes) {
     List<String> fitting = new ArrayList<>();
     int room = bytes;
     for (String name : names) {
@@ -108,14 +90,12 @@ public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut) {
     return fitting;
   }
 
-  /** Returns the answer of a node: first what is wrong, then what is asked for, then the rest. */
-  static byte[] answer(List<ServiceUse> own, byte[] question) {
-    Set<String> first = new HashSet<>();
-    try {
-      JsonValue.parseMessage(question).asArray().forEach(name -> first.add(name.asText()));
-    } catch (JsonException e) {
-      first.clear(); // Somebody has typed: serf query service_uses
-    }
+  /**
+   * Returns the answer of a node: first what is wrong, then what is asked for, then the rest.
+   *
+   * @param isConnecting whether it still lacks connections for the proof that was asked for
+   */
+  static byte[] answer(List<ServiceUse> own, Set<String> first, boolean isConnecting) {
     List<ServiceUse> ordered = new ArrayList<>(own);
     ordered.sort(
         Comparator.comparing((ServiceUse use) -> use.isWell() || use.isGuess())
@@ -132,6 +112,9 @@ public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut) {
       entries.add(entry);
     }
     JsonObject.Builder answer = JsonObject.builder().put(USES, JsonArray.of(entries));
+    if (isConnecting) {
+      answer.put(CONNECTING, true);
+    }
     return (room < 0 ? answer.put("more", true) : answer).build().compact().getBytes(UTF_8);
   }
 
@@ -160,6 +143,7 @@ public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut) {
   static FleetUses parse(Map<String, Payload> answers) {
     Map<String, List<ServiceUse>> uses = new HashMap<>();
     Set<String> cut = new HashSet<>();
+    Set<String> pending = new HashSet<>();
     answers.forEach(
         (node, answer) -> {
           try {
@@ -170,11 +154,14 @@ public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut) {
             if (json.member("more").isPresent()) {
               cut.add(node);
             }
+            if (json.member(CONNECTING).isPresent()) {
+              pending.add(node);
+            }
           } catch (JsonException | IllegalArgumentException | ArithmeticException e) {
             return; // Another program answers there.
           }
         });
-    return new FleetUses(uses, cut);
+    return new FleetUses(uses, cut, pending);
   }
 
   private static ServiceUse use(String node, JsonValue json) {
@@ -226,7 +213,7 @@ public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut) {
     all.put(self, own);
     Set<String> others = new HashSet<>(cut);
     others.remove(self);
-    return new FleetUses(all, others);
+    return new FleetUses(all, others, pending);
   }
 
   /** Returns the uses of all nodes, by service and node. */
@@ -237,9 +224,34 @@ public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut) {
         .toList();
   }
 
-  /** Returns whether some node does not know yet whether it reaches a service that it needs. */
-  public boolean isInDoubt() {
-    return all().stream().anyMatch(use -> use.isInDoubt() && !use.isGuess());
+  /** Returns the uses of a service, as in {@code shop/web}, by node. */
+  public List<ServiceUse> of(String service) {
+    return all().stream().filter(use -> use.service().equals(service)).toList();
+  }
+
+  /** Returns whether it is known of each node that was asked whether it uses a service. */
+  public boolean isComplete(String service) {
+    return pending.isEmpty() && cut.stream().allMatch(node -> tellsOf(node, service));
+  }
+
+  /** Returns the connections that have failed a moment ago, and are no problem yet. */
+  public List<Problem> doubts() {
+    Map<String, List<String>> users = new TreeMap<>();
+    for (ServiceUse use : all()) {
+      if (use.isInDoubt() && !use.isGuess()) {
+        users.computeIfAbsent(use.service(), service -> new ArrayList<>()).add(use.node());
+      }
+    }
+    List<Problem> doubts = new ArrayList<>();
+    users.forEach(
+        (service, nodes) ->
+            doubts.add(
+                Problem.warning(Kind.REACH, "a connection to " + service + " has just failed")
+                    .because("an instance restarts, or its port is closed")
+                    .fix("see which, there: serf-handler why " + service)
+                    .naming(service)
+                    .on(nodes)));
+    return doubts;
   }
 
   /**

@@ -10,6 +10,7 @@ import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.TagChange;
+import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.discovery.FollowListener;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.OwnFile;
@@ -28,6 +29,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
@@ -61,6 +63,12 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
 
   /** How long answers count, at least. */
   private static final long VALID_NANOS = Duration.ofMinutes(2).toNanos();
+
+  /** How long it takes until answers are shown, if a node is silent. */
+  private static final long ANSWERS_NANOS = Duration.ofSeconds(10).toNanos();
+
+  /** How long answers tell how far a change in turns is. */
+  private static final long ROLLOUT_NANOS = Duration.ofSeconds(30).toNanos();
 
   private static final long WRITE_NANOS = Duration.ofSeconds(2).toNanos();
 
@@ -115,6 +123,21 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   @GuardedBy("this")
   private FleetUses uses = FleetUses.NONE;
 
+  /** What {@link FleetStatus#found} returns for it. */
+  @GuardedBy("this")
+  private Map<String, Long> found = Map.of();
+
+  /** When a program looked last, and how long after the time before; null if none has. */
+  @GuardedBy("this")
+  private @Nullable Long scrapedAt;
+
+  @GuardedBy("this")
+  private long scrapeInterval;
+
+  /** The least time from the last question to the next one for programs; negative if not drawn. */
+  @GuardedBy("this")
+  private long share = -1;
+
   /** Who has asked since the last question began, and so runs by now. */
   @GuardedBy("this")
   private final Set<String> askers = new HashSet<>();
@@ -156,6 +179,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     this.statusAt = askedAt;
     problems.others("cluster", new LastingProblems(this::clusterProblems, PATIENCE, nanoTime));
     problems.others("fleet", this::fleetProblems);
+    problems.foundElsewhere(this::foundElsewhere);
   }
 
   /** Returns who asks why services of other nodes are out of service; closed with this. */
@@ -171,6 +195,23 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   /** Returns which services this node uses, and the others while a person looks. */
   public synchronized List<ServiceUse> uses() {
     return presentUses().all();
+  }
+
+  /**
+   * Returns the changes in turns: those that this node hears of, and those of other products as far
+   * as their nodes have just told them.
+   */
+  public synchronized List<RolloutProgress> rollouts(List<RolloutProgress> own) {
+    if (nanoTime.getAsLong() - statusAt > ROLLOUT_NANOS) {
+      return own;
+    }
+    Set<String> products = new HashSet<>(snapshot.subscription().products());
+    own.forEach(one -> products.add(one.key().product()));
+    List<RolloutProgress> all = new ArrayList<>(own);
+    status.rollouts().stream()
+        .filter(one -> !products.contains(one.key().product()))
+        .forEach(all::add);
+    return all;
   }
 
   @GuardedBy("this")
@@ -252,10 +293,9 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
       long now = nanoTime.getAsLong();
       lookedAt = now;
       watchedAt = isUrgent ? Long.valueOf(now) : watchedAt;
-      if (started && (due == null || isUrgent)) {
-        long pause =
-            isUrgent ? 0 : ThreadLocalRandom.current().nextLong(2 * SHARE_NANOS * members() + 1);
-        due = now + Math.max(0, askedAt + Math.max(PAUSE_NANOS, pause) - now);
+      long wait = isUrgent ? Math.max(0, askedAt + PAUSE_NANOS - now) : waitForProgram(now);
+      if (started && (due == null || isUrgent || (hasAnswers && wait < due - now))) {
+        due = now + wait;
       }
       worker.signal();
       down =
@@ -265,6 +305,22 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
               .toList();
     }
     reasons.request(down, isUrgent);
+  }
+
+  /**
+   * Returns when to ask for a program that looks now. It gets the answers with its next look, so
+   * one that comes regularly has them asked shortly before that.
+   */
+  synchronized long waitForProgram(long now) {
+    long interval = scrapedAt == null || now - scrapedAt > VALID_NANOS ? 0 : now - scrapedAt;
+    long untilNextLook = Math.min(interval, scrapeInterval);
+    scrapedAt = now;
+    scrapeInterval = interval;
+    if (share < 0) {
+      share = ThreadLocalRandom.current().nextLong(2 * SHARE_NANOS * members() + 1);
+    }
+    long earliest = askedAt + Math.max(PAUSE_NANOS, share) - now;
+    return Math.max(0, Math.max(earliest, untilNextLook - ANSWERS_NANOS));
   }
 
   @GuardedBy("this")
@@ -285,6 +341,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
       seen = snapshot;
       nodes = known;
       askedAt = now;
+      share = -1;
       askers.clear();
     }
     try (SerfClient client = agent.get()) {
@@ -292,7 +349,9 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
       long time = clock.millis();
       accept(worker.interruptibly(() -> query.askAsAgent(time)));
       accept(
-          wantsUses() ? worker.interruptibly(() -> query.uses(QueryEnd.TIMEOUT)) : FleetUses.NONE);
+          wantsUses()
+              ? worker.interruptibly(() -> query.uses(QueryEnd.TIMEOUT, Optional.empty()))
+              : FleetUses.NONE);
       // A package that was removed leaves it; other nodes would not miss this process.
       if (seen.catalog().node(seen.self()).filter(KnownNodes::isRemoved).isPresent()) {
         client.setTags(TagChange.none().delete(KnownNodes.REMOVED_TAG));
@@ -330,6 +389,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     known = answers.update(known);
     hasAnswers = true;
     status = answers;
+    found = answers.found();
     askers.forEach(asker -> status = status.heard(asker));
     statusAt = askedAt;
   }
@@ -343,7 +403,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     byte[] payload = query.payload().bytes();
     return query.name().equals(ReachQuery.NAME)
         ? reach.answer(ReachQuery.parse(payload))
-        : FleetUses.answer(reach.uses(), payload);
+        : reach.answer(UsesQuery.parse(payload));
   }
 
   /** Returns the answer to the {@link NodeStatus#QUERY} of another node. */
@@ -362,17 +422,16 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     List<Problem> told = new ArrayList<>(problems.lastOwn());
     told.addAll(reach.problems());
     told.sort(Comparator.comparing(Problem::severity));
-    byte[] answer =
-        NodeStatus.of(
-                version,
-                told,
-                seen.catalog(),
-                nodes,
-                own == null ? Map.of() : own.read(products),
-                own == null ? "" : own.fleet(products),
-                own == null ? List.of() : own.rollouts())
-            .payload();
-    return reach.uses().isEmpty() ? answer : FleetUses.ofUser(answer);
+    return NodeStatus.of(
+            version,
+            told,
+            seen.catalog(),
+            nodes,
+            own == null ? Map.of() : own.read(products),
+            own == null ? "" : own.fleet(products),
+            own == null ? List.of() : own.rollouts())
+        .seeing(!reach.uses().isEmpty(), problems.found())
+        .payload();
   }
 
   private synchronized List<Problem> clusterProblems() {
@@ -396,6 +455,10 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
 
   private synchronized List<Problem> fleetProblems() {
     return presentUses().judge(isValid() ? status.problems(snapshot) : List.of());
+  }
+
+  private synchronized Map<String, Long> foundElsewhere() {
+    return isValid() ? found : Map.of();
   }
 
   /** Returns whether the last answers still count. */

@@ -15,6 +15,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.ProblemList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,8 @@ import java.util.stream.Stream;
  * @param keys its configuration by product; without the products that have no room
  * @param fleet the identity of the fleet whose signed configuration it accepts; empty for any
  * @param rollouts the versions that are on their way, as far as it has heard of them
+ * @param isUser whether it uses services, and so has an answer to {@link FleetUses#QUERY}
+ * @param found when it found problems that other nodes see as well, as {@link ProblemList#found}
  */
 public record NodeStatus(
     String version,
@@ -43,7 +46,9 @@ public record NodeStatus(
     FailedMembers failed,
     Map<String, Keys> keys,
     String fleet,
-    List<RolloutProgress> rollouts) {
+    List<RolloutProgress> rollouts,
+    boolean isUser,
+    Map<String, Long> found) {
   /** The name of the query. Its payload is the name of the node whose resident agent asks. */
   public static final String QUERY = "node_status";
 
@@ -71,6 +76,7 @@ public record NodeStatus(
   private static final int MAX_FAILED_BYTES = 100;
   private static final int MAX_KEYS_BYTES = 300;
   private static final int MAX_ROLLOUTS_BYTES = 150;
+  private static final int MAX_TIMES = 10;
 
   /** The length of texts while all problems have room, and otherwise. */
   private static final int WHOLE_TEXT = 600;
@@ -109,6 +115,33 @@ public record NodeStatus(
     problems = List.copyOf(problems);
     keys = Map.copyOf(keys);
     rollouts = List.copyOf(rollouts);
+    found = Map.copyOf(found);
+  }
+
+  /** Creates that of a node that uses no service, and has found nothing in the cluster. */
+  public NodeStatus(
+      String version,
+      List<Problem> problems,
+      int others,
+      FailedMembers failed,
+      Map<String, Keys> keys,
+      String fleet,
+      List<RolloutProgress> rollouts) {
+    this(version, problems, others, failed, keys, fleet, rollouts, /* isUser= */ false, Map.of());
+  }
+
+  /** Returns the same with what the node sees of others; of the times the first that have room. */
+  NodeStatus seeing(boolean usesServices, Map<String, Long> times) {
+    Map<String, Long> fitting = new TreeMap<>();
+    int room = MAX_BYTES - payload().length - "'found':{},'uses':true,".length();
+    for (Map.Entry<String, Long> time : times.entrySet()) {
+      room -= ("'" + time.getKey() + "':" + time.getValue() + ",").length();
+      if (room >= 0 && fitting.size() < MAX_TIMES) {
+        fitting.put(time.getKey(), time.getValue());
+      }
+    }
+    return new NodeStatus(
+        version, problems, others, failed, keys, fleet, rollouts, usesServices, fitting);
   }
 
   /**
@@ -223,6 +256,14 @@ public record NodeStatus(
     if (!rollouts.isEmpty()) {
       json.put("rollouts", JsonArray.of(rollouts.stream().map(RolloutProgress::json).toList()));
     }
+    if (isUser) {
+      json.put("uses", true);
+    }
+    if (!found.isEmpty()) {
+      JsonObject.Builder times = JsonObject.builder();
+      found.forEach((problem, time) -> times.put(problem, (long) time));
+      json.put("found", times.build());
+    }
     JsonObject.Builder products = JsonObject.builder();
     keys.forEach((product, one) -> products.put(product, one.json()));
     return json.put("keys", products.build()).build().compact().getBytes(UTF_8);
@@ -300,6 +341,10 @@ public record NodeStatus(
     List<RolloutProgress> rollouts = new ArrayList<>();
     json.member("rollouts")
         .ifPresent(all -> all.asArray().forEach(one -> rollouts.add(RolloutProgress.parse(one))));
+    Map<String, Long> found = new TreeMap<>();
+    json.member("found")
+        .map(times -> times.asObject().members())
+        .ifPresent(times -> times.forEach((problem, time) -> found.put(problem, time.asLong())));
     return new NodeStatus(
         json.required("version").asText(),
         problems,
@@ -307,6 +352,8 @@ public record NodeStatus(
         new FailedMembers(failed, json.member("more").isPresent()),
         keys,
         json.member("fleet").map(JsonValue::asText).orElse(""),
-        rollouts);
+        rollouts,
+        json.member("uses").isPresent(),
+        found);
   }
 }

@@ -43,6 +43,9 @@ final class OwnReach {
   /** After so long, a load balancer has said it if it does not reach an instance either. */
   static final Duration BALANCER = Duration.ofSeconds(25);
 
+  /** In a doubt, in place of a failure, while the first connection is on its way. */
+  static final String CONNECTING = "connecting";
+
   private static final long SECOND = 1_000_000_000L;
   private static final long MAX_PAUSE_NANOS = 10 * SECOND;
 
@@ -51,6 +54,9 @@ final class OwnReach {
 
   /** How long it is remembered that an instance failed, while it is out of use. */
   private static final long ABSENT_NANOS = Duration.ofMinutes(10).toNanos();
+
+  /** How many instances a node {@link #prove proves} for one asker: those of five seconds. */
+  static final int MAX_PROVED = 50;
 
   /** An instance of a service, as in {@code shop/web}. Immutable. */
   record Target(String service, Instance instance) {}
@@ -283,6 +289,30 @@ final class OwnReach {
   }
 
   /**
+   * Makes connections due to instances whose last one is too old, and returns whether there are
+   * any. Of many, it takes those of the asker, and others that are the same for each of its
+   * questions, and differ for the next asker.
+   *
+   * @param maxAge how old a connection may be, in nanoseconds
+   */
+  boolean prove(String asker, long maxAge, long now) {
+    int salt = asker.hashCode() * 2 + 1;
+    List<Sight> old =
+        targets.values().stream()
+            .flatMap(List::stream)
+            .filter(target -> !isGuess(target))
+            .sorted(
+                Comparator.comparing((Target target) -> !target.instance().node().equals(asker))
+                    .thenComparingInt(target -> target.instance().node().hashCode() * salt))
+            .limit(MAX_PROVED)
+            .map(this::sight)
+            .filter(sight -> sight.triedAt == null || now - sight.triedAt > maxAge)
+            .toList();
+    old.forEach(sight -> sight.due = waitOf(sight, now) > 0 ? Long.valueOf(now) : sight.due);
+    return !old.isEmpty();
+  }
+
+  /**
    * Returns why this node cannot say that it reaches instances, and makes the connections due that
    * are missing for that.
    *
@@ -310,7 +340,7 @@ final class OwnReach {
           long seconds = (now - sight.failingSince) / SECOND;
           doubts.add(new Doubt(instance.node(), place + sight.failure, seconds, isFailure));
         } else if (isOld && sight.failing() < 0) {
-          doubts.add(new Doubt(instance.node(), place + "connecting", 0, false));
+          doubts.add(new Doubt(instance.node(), place + CONNECTING, 0, false));
         }
       }
     }

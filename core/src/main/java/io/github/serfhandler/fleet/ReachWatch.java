@@ -208,6 +208,18 @@ public final class ReachWatch implements AutoCloseable {
     return ReachQuery.answer(doubts);
   }
 
+  /** Returns the answer to a query. Does not wait for connections either. */
+  synchronized byte[] answer(UsesQuery query) {
+    boolean isConnecting = false;
+    if (query.proof().isPresent()) {
+      long now = nanoTime.getAsLong();
+      follow(now);
+      isConnecting = reach.prove(query.asker(), query.proof().get().toNanos(), now);
+      worker.signal();
+    }
+    return FleetUses.answer(uses, query.first(), isConnecting);
+  }
+
   /** Returns why this node does not reach what a query wants to be in use; empty if it does. */
   public String unreached(UseQuery query) {
     List<Doubt> doubts;
@@ -218,12 +230,14 @@ public final class ReachWatch implements AutoCloseable {
     }
     worker.signal();
     if (!doubts.isEmpty()) {
-      return "it does not reach " + doubts.get(0).reason();
+      return UsersVerdict.UNREACHED + doubts.get(0).reason();
     }
     return uses.stream() // What only a load balancer finds: the answers to its checks.
         .filter(use -> !use.isGuess() && use.unreached().containsKey(query.node()))
         .filter(use -> query.isAbout(use.service()))
-        .map(use -> "it does not reach " + use.service() + ": " + use.unreached().get(query.node()))
+        .map(
+            use ->
+                UsersVerdict.UNREACHED + use.service() + ": " + use.unreached().get(query.node()))
         .findFirst()
         .orElse("");
   }

@@ -11,12 +11,14 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.fleet.KnownNodes.Port;
 import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.util.Connections;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -39,9 +41,6 @@ public final class StatusQuery {
   private final Set<String> asked;
 
   private final Map<String, NodeStatus> answers = new HashMap<>();
-
-  /** Those of them that use services. */
-  private final Set<String> users = new TreeSet<>();
 
   /** Creates a query that is not sent yet. */
   public StatusQuery(SerfClient client, Snapshot snapshot, KnownNodes known) {
@@ -94,10 +93,19 @@ public final class StatusQuery {
   /**
    * Asks the nodes that have answered, and use services, what they see of them.
    *
+   * @param proof as in {@link UsesQuery}
    * @throws SerfException if the agent does not answer
    */
-  public FleetUses uses(QueryEnd end) {
-    return FleetUses.ask(nodes, users, status(Map.of()), end);
+  public FleetUses uses(QueryEnd end, Optional<Duration> proof) {
+    FleetStatus status = status(Map.of());
+    Set<String> troubled = new TreeSet<>();
+    for (NodeStatus answer : status.answers().values()) {
+      answer.problems().stream()
+          .filter(problem -> problem.kind() == Kind.REACH)
+          .forEach(problem -> troubled.add(problem.about()));
+    }
+    UsesQuery question = new UsesQuery(troubled, snapshot.self(), proof);
+    return FleetUses.ask(nodes, status.users(), question.request().end(end));
   }
 
   /**
@@ -149,9 +157,6 @@ public final class StatusQuery {
             (node, answer) -> {
               try {
                 answers.put(node, NodeStatus.parse(answer.bytes()));
-                if (FleetUses.isOfUser(answer.bytes())) {
-                  users.add(node);
-                }
               } catch (JsonException | RejectedException e) {
                 return; // Another program answers there.
               }

@@ -226,6 +226,7 @@ class ClusterProblemsTest {
         .singleElement()
         .asString()
         .startsWith("critical ")
+        .contains("; 2 of 2 still get requests, as no other is left;")
         .endsWith("see each step: serf-handler why shop/web");
   }
 

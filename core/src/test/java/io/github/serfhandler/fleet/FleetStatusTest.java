@@ -66,7 +66,7 @@ class FleetStatusTest {
     assertThat(status("web2").problems(snapshot))
         .singleElement()
         .asString()
-        .contains("Serf rejects its key (rpc.auth)", "otherwise see why, there: ")
+        .contains("Serf rejects its key (rpc.auth)", "give it the rpc_auth of its Serf agent")
         .doesNotContain("restart");
   }
 

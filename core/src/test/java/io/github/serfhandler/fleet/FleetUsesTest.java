@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.problem.Problem;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -31,7 +34,11 @@ class FleetUsesTest {
         .collect(Collectors.groupingBy(ServiceUse::node))
         .forEach(
             (node, own) ->
-                answers.put(node, Payload.of(FleetUses.answer(own, question.getBytes(UTF_8)))));
+                answers.put(
+                    node,
+                    Payload.of(
+                        FleetUses.answer(
+                            own, UsesQuery.parse(question.getBytes(UTF_8)).first(), false))));
     assertThat(answers.values()).allMatch(answer -> answer.size() <= 900);
     return FleetUses.parse(answers);
   }
@@ -97,7 +104,7 @@ class FleetUsesTest {
       reasons.put("web" + i, "no answer");
     }
     many.add(new ServiceUse("lb1", "HAProxy", "shop/web", 1000, reasons));
-    FleetUses sent = sent("[\"shop/s499\"]", many);
+    FleetUses sent = sent("{\"first\": [\"shop/s499\"]}", many);
     assertThat(sent.cut()).containsExactly("lb1");
     assertThat(sent.all()).extracting(ServiceUse::service).contains("shop/web", "shop/s499");
     assertThat(sent.judge(List.of()))
@@ -127,5 +134,28 @@ class FleetUsesTest {
         .singleElement()
         .asString()
         .doesNotContainPattern("\\p{Cntrl}");
+  }
+
+  @Test
+  void tellsOfAConnectionThatIsOnItsWayOrHasJustFailed() {
+    ServiceUse doubt = new ServiceUse("lb1", "", "shop/web", 3, 3, new TreeMap<>(), false, true);
+    FleetUses uses =
+        FleetUses.parse(
+            Map.of(
+                "lb1", Payload.of(FleetUses.answer(List.of(doubt), Set.of(), false)),
+                "lb2", Payload.of(FleetUses.answer(List.of(use("lb2")), Set.of(), true))));
+    assertThat(uses.pending()).containsExactly("lb2");
+    assertThat(uses.judge(List.of())).isEmpty();
+    assertThat(uses.doubts())
+        .singleElement()
+        .asString()
+        .startsWith("lb1: a connection to shop/web has just failed");
+  }
+
+  @Test
+  void letsNoMemberDemandMoreThanOneConnectionASecond() {
+    byte[] question = new UsesQuery(Set.of(), "web1", Optional.of(Duration.ofMillis(-5))).payload();
+    assertThat(UsesQuery.parse(question))
+        .isEqualTo(new UsesQuery(Set.of(), "web1", Optional.of(Duration.ofSeconds(1))));
   }
 }

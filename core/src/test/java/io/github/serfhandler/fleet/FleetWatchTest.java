@@ -10,6 +10,8 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.OwnFile;
@@ -42,6 +44,9 @@ class FleetWatchTest {
   private static final ServerSocket SERF = serf();
 
   private static final PassResult THREE = three(node("web1"));
+
+  private static final RolloutProgress ROLLOUT =
+      new RolloutProgress(new Key("mail", "db"), 13, 1, 2, "web2", false);
 
   @TempDir Path folder;
 
@@ -82,7 +87,7 @@ class FleetWatchTest {
                             KnownNodes.NONE,
                             Map.of(),
                             "",
-                            List.of())
+                            List.of(ROLLOUT))
                         .payload()));
           }
           exchange.reply(Records.done());
@@ -190,5 +195,25 @@ class FleetWatchTest {
     await().untilAsserted(() -> assertThat(agent.requests("tags")).hasSize(1));
     assertThat(agent.requests("tags").get(0).field("DeleteTags"))
         .isEqualTo(List.of("serf_handler"));
+  }
+
+  @Test
+  void showsAChangeInTurnsOfAnotherProductWhileTheAnswersAreNew() {
+    look(Duration.ZERO, 1);
+    await().untilAsserted(() -> assertThat(watch.rollouts(List.of())).containsExactly(ROLLOUT));
+    RolloutProgress own = new RolloutProgress(ROLLOUT.key(), 13, 2, 2, "web2", false);
+    assertThat(watch.rollouts(List.of(own))).containsExactly(own);
+    agent.on("query", exchange -> exchange.reply()); // No more answers.
+    long unused = nanos.addAndGet(Duration.ofSeconds(31).toNanos());
+    assertThat(watch.rollouts(List.of())).isEmpty();
+  }
+
+  @Test
+  void asksShortlyBeforeTheNextLookOfAProgramThatComesRegularly() {
+    long minute = Duration.ofMinutes(1).toNanos();
+    assertThat(watch.waitForProgram(minute)).isZero();
+    assertThat(watch.waitForProgram(2 * minute)).isZero();
+    assertThat(watch.waitForProgram(3 * minute)).isEqualTo(minute * 5 / 6);
+    assertThat(watch.waitForProgram(3 * minute + 1)).as("a second program").isZero();
   }
 }

@@ -18,6 +18,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -195,5 +196,31 @@ class NodeStatusTest {
                 NodeStatus.parse(
                     "{\"version\":\"\",\"problems\":[[]],\"keys\":{}}".getBytes(UTF_8)))
         .isInstanceOf(RejectedException.class);
+  }
+
+  @Test
+  void tellsWhatItSeesOfOthersAsFarAsThatHasRoom() {
+    Map<String, Long> times = new LinkedHashMap<>();
+    for (int i = 0; i < 50; i++) {
+      times.put(Integer.toHexString(-1 - i), 1L << 41);
+    }
+    for (int problems : List.of(0, 6, 50)) {
+      NodeStatus status =
+          NodeStatus.of(
+                  "1",
+                  Collections.nCopies(problems, FILE),
+                  Catalog.EMPTY,
+                  KnownNodes.NONE,
+                  Map.of(),
+                  "",
+                  List.of())
+              .seeing(true, times);
+      assertThat(status.payload()).hasSizeLessThan(900);
+      assertThat(NodeStatus.parse(status.payload())).isEqualTo(status);
+      assertThat(status.isUser()).isTrue();
+      if (problems == 0) {
+        assertThat(status.found()).hasSize(10).containsKey("ffffffff");
+      }
+    }
   }
 }

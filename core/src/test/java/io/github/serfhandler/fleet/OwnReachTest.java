@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class OwnReachTest {
@@ -205,5 +206,27 @@ class OwnReachTest {
     now += SECOND;
     assertThat(doubts("web150", 5)).hasSize(1);
     assertThat(reach.due(10, now)).hasSize(10).first().returns("web150", t -> t.instance().node());
+  }
+
+  @Test
+  void findsAPortThatWasClosedLaterWhenSomebodyWantsAProof() {
+    follow(NGINX, web(1), web(2));
+    List<String> unused = run(60);
+    closed.add("web2");
+    assertThat(run(60)).isEmpty();
+    assertThat(reach.prove("admin1", SECOND, now)).isTrue();
+    assertThat(run(1)).containsExactlyInAnyOrder("web1:80", "web2:80");
+    assertThat(reach.prove("admin1", 2 * SECOND, now)).isFalse();
+    assertThat(use().isInDoubt()).isTrue();
+  }
+
+  @Test
+  void provesFiftyOfManyInstancesAndFirstThoseOfTheAsker() {
+    follow(NGINX, IntStream.rangeClosed(1, 200).mapToObj(i -> web(i)).toArray(Member[]::new));
+    List<String> unused = run(60);
+    assertThat(reach.prove("web150", SECOND, now)).isTrue();
+    assertThat(run(10)).hasSize(50).contains("web150:80");
+    assertThat(reach.prove("web150", 11 * SECOND, now)).as("its next question").isFalse();
+    assertThat(reach.prove("admin1", 11 * SECOND, now)).as("another asker").isTrue();
   }
 }

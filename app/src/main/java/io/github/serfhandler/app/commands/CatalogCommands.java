@@ -8,6 +8,7 @@ import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.text.Nearest;
+import io.github.serfhandler.app.wiring.ClusterReport;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.GuardState;
@@ -24,8 +25,12 @@ import io.github.serfhandler.fleet.ReasonQueries;
 import io.github.serfhandler.health.DownReasons;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Names;
 import java.net.InetAddress;
+import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -113,9 +118,27 @@ final class CatalogCommands {
       if (!isJson && !isView) {
         invocation.out().flush();
         counts(rows, catalog).forEach(invocation::note); // Scripts read the table.
+        Set<String> shown = new HashSet<>();
+        rows.forEach(row -> shown.add(row.product() + "/" + row.service()));
+        List<Problem> unreached =
+            new ArrayList<>(ClusterReport.uses(settings, client, catalog, shown).judge(List.of()));
+        unreached.removeIf(problem -> !shown.contains(problem.about()));
+        lines(unreached).forEach(invocation::note);
       }
     }
     return ExitStatus.DONE;
+  }
+
+  /** Returns a line for each problem, the worst first; those of several nodes in one. */
+  static List<String> lines(List<Problem> problems) {
+    ProblemList list = new ProblemList(Clock.systemUTC());
+    list.others("users", () -> problems);
+    return list.look("").stream()
+        .map(
+            one ->
+                "%s: %s: %s"
+                    .formatted(one.severity().word(), Names.of(one.nodes()), one.on(List.of())))
+        .toList();
   }
 
   /** Returns a line for each service of these rows that has instances out of use. */

@@ -12,6 +12,7 @@ import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.text.NodeReasons;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
@@ -21,14 +22,21 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.fleet.FleetQuery;
+import io.github.serfhandler.fleet.FleetUses;
+import io.github.serfhandler.fleet.UsersVerdict;
+import io.github.serfhandler.fleet.UsesQuery;
 import io.github.serfhandler.health.LocalServices;
 import io.github.serfhandler.health.LocalTags;
 import io.github.serfhandler.health.ServiceState;
 import io.github.serfhandler.health.ServiceTags;
 import io.github.serfhandler.health.UseQuery;
 import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.util.Connections;
 import io.github.serfhandler.util.Names;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -65,6 +73,10 @@ import java.util.regex.Pattern;
  *   <tr><td>the application has ended, which systemd reports itself <td>0 at once
  *   <tr><td>its check fails until the timeout, so that a deployment has to stop <td>1 and the
  *     reason
+ *   <tr><td>until the timeout none of its users reaches it, so that the next node would be no
+ *     better <td>1 and the reason
+ *   <tr><td>the same in a unit, but it does not listen yet: without a check, nobody knows whether
+ *     it still starts <td>0 and a warning
  *   <tr><td>systemd has started the application by itself, at boot or after a crash. Nobody waits
  *     for an answer, which could only stop the application again <td>0 at once
  * </table>
@@ -110,6 +122,12 @@ final class DrainCommands {
 
   /** The last reason of each node, which may miss a later question. */
   private final Map<String, String> reasons = new HashMap<>();
+
+  /** The nodes where serf-handler has answered. */
+  private final Set<String> answering = new HashSet<>();
+
+  /** The instances that the last question was about. */
+  private List<Instance> instances = List.of();
 
   /** The products of the services that it waits for. */
   private final Set<String> products = new HashSet<>();
@@ -364,6 +382,11 @@ final class DrainCommands {
           || (!fault.isEmpty()
               && health.failure().isEmpty()
               && passed().compareTo(SERF_START) >= 0)) {
+        String unserved = fault.isEmpty() ? unserved(open) : "";
+        if (!unserved.isEmpty()) {
+          invocation.report(unserved);
+          return ExitStatus.FAILED;
+        }
         warnNotUsed(name, fault.isEmpty() ? NodeReasons.text(open) : fault);
         return ExitStatus.DONE;
       }
@@ -371,16 +394,49 @@ final class DrainCommands {
     }
   }
 
+  /** Returns why an instance serves none of its users; empty if each may serve one. */
+  private String unserved(Map<String, String> open) {
+    if (open.values().stream().noneMatch(UsersVerdict::isUnreached)) {
+      return "";
+    }
+    Set<String> names = new HashSet<>();
+    instances.forEach(one -> names.add(one.source().product() + "/" + one.source().service()));
+    FleetUses uses;
+    try {
+      uses =
+          FleetUses.ask(
+              new FleetQuery(client, answering), answering, UsesQuery.about(names).request());
+    } catch (SerfException e) {
+      return ""; // Nothing is known.
+    }
+    boolean wouldBeStopped = UnitCommand.isInUnit(System.getenv());
+    for (Instance instance : instances) {
+      String failure = UsersVerdict.failure(instance, uses, open);
+      if (!failure.isEmpty() && (!wouldBeStopped || listens(instance))) {
+        return failure;
+      }
+    }
+    return "";
+  }
+
+  /** Returns whether an instance of this node takes connections, if only from this machine. */
+  private static boolean listens(Instance instance) {
+    Map<InetAddress, InetSocketAddress> places = new HashMap<>();
+    for (InetAddress address : List.of(instance.addr(), InetAddress.getLoopbackAddress())) {
+      places.put(address, new InetSocketAddress(address, instance.port()));
+    }
+    return Connections.failures(places, MAX_PAUSE).size() < places.size();
+  }
+
   private void warnNotUsed(String name, String reason) {
     invocation.warn("not all nodes use %s yet: %s".formatted(name, reason));
   }
 
   /** Returns the services of this node that only its record has. */
-  private List<ServiceRegistration> untagged(String self, ServiceTags tags) {
+  private static List<ServiceRegistration> untagged(Optional<Node> self, ServiceTags tags) {
     Set<String> named = new HashSet<>();
     tags.node().services().forEach(one -> named.add(one.toString()));
-    Catalog members = Wiring.records(invocation.settings()).apply(Catalog.of(client.members()));
-    return members.node(self).map(Node::services).orElse(List.of()).stream()
+    return self.map(Node::services).orElse(List.of()).stream()
         .filter(one -> !named.contains(one.toString()))
         .toList();
   }
@@ -392,7 +448,11 @@ final class DrainCommands {
     Fleet fleet = new Fleet(client, invocation);
     boolean isAll = awaited.contains(LocalServices.ALL);
     List<ServiceRegistration> services = new ArrayList<>();
-    List<ServiceRegistration> untagged = untagged(fleet.self(), tags);
+    Optional<Node> self =
+        Wiring.records(invocation.settings())
+            .apply(Catalog.of(client.members()))
+            .node(fleet.self());
+    List<ServiceRegistration> untagged = untagged(self, tags);
     for (String entry : awaited) {
       List<ServiceRegistration> found =
           new ArrayList<>(isAll ? tags.node().services() : tags.services(entry));
@@ -420,6 +480,10 @@ final class DrainCommands {
     if (services.isEmpty()) {
       return open;
     }
+    instances =
+        self.filter(node -> node.addr() != null)
+            .map(node -> services.stream().map(node::instance).toList())
+            .orElse(List.of());
     List<String> names = new ArrayList<>();
     for (ServiceRegistration one : isAll ? List.<ServiceRegistration>of() : services) {
       if (String.join("...", names).length() < MAX_NAMES_LENGTH) {
@@ -447,6 +511,9 @@ final class DrainCommands {
     for (String node : expected) {
       String answer = answers.getOrDefault(node, "");
       Optional<String> reason = UseQuery.reason(answer);
+      if (reason.isPresent() || answer.equals(UseQuery.DONE)) {
+        answering.add(node);
+      }
       if (reason.isPresent()) {
         open.put(node, reason.get());
         reasons.put(node, reason.get());

@@ -17,6 +17,7 @@ import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.fleet.FleetUses;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.problem.Problem;
@@ -27,9 +28,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -46,9 +46,6 @@ final class FleetStatusCommand {
       Setting.option("--timeout", ValueTypes.duration("1s", "1h"), "1m", "longest time for --wait");
 
   private static final Duration PAUSE = Duration.ofSeconds(5);
-
-  /** Most problems are only shown when they have lasted for some seconds. */
-  private static final Duration WELL = Duration.ofSeconds(5);
 
   private static final Duration NEXT_LOOK = Duration.ofSeconds(1);
   private static final int WIDTH = 80;
@@ -95,24 +92,16 @@ final class FleetStatusCommand {
       invocation.note(AgentLock.unused(confDir));
     }
     if (!invocation.value(WATCH)) {
-      ClusterReport report = awaited == null ? read() : awaited;
+      ClusterReport report = awaited == null ? read(Optional.empty()) : awaited;
       print(report);
       return report.isWell() ? ExitStatus.DONE : ExitStatus.FAILED;
     }
     StopSignal stop = StopSignal.install();
     @Nullable List<Object> printed = null;
-    Set<String> before = Set.of();
+    Sightings sightings = new Sightings();
     do {
-      ClusterReport report = read();
-      Set<String> texts = new HashSet<>();
-      report.problems().forEach(problem -> texts.addAll(sightings(problem)));
-      // What is new must last until the next look: a restart is no problem.
-      Set<String> lasting = printed == null ? texts : before;
-      before = texts;
-      List<Problem> problems =
-          report.problems().stream()
-              .filter(one -> sightings(one).stream().anyMatch(lasting::contains))
-              .toList();
+      ClusterReport report = read(Optional.empty());
+      List<Problem> problems = sightings.lasting(report.problems());
       List<Object> shown = new ArrayList<>(problems.stream().map(one -> one.found(0)).toList());
       shown.addAll(isJson ? List.of() : report.rollouts());
       if (!shown.equals(printed)) {
@@ -124,30 +113,18 @@ final class FleetStatusCommand {
     return ExitStatus.DONE;
   }
 
-  /**
-   * Returns what a problem is about on each node: one after the other may restart. One that gets
-   * worse has another text, and lasts nevertheless.
-   */
-  private static List<String> sightings(Problem problem) {
-    String what = problem.identity();
-    return problem.nodes().isEmpty() || problem.kind() == Kind.SERVICE
-        ? List.of(what)
-        : problem.nodes().stream().map(node -> node + ": " + what).toList();
-  }
-
   /** Returns the last report, when all has been well for a while, or the time is over. */
   private ClusterReport awaitWell() throws InterruptedException {
     StopSignal stop = StopSignal.install();
     long begin = System.nanoTime();
-    long wellSince = begin;
+    WellWait wait = new WellWait(begin);
     while (true) {
-      ClusterReport report = read();
+      ClusterReport report = read(wait.proof(System.nanoTime()));
       long now = System.nanoTime();
-      wellSince = report.isWell() && !report.isInDoubt() ? wellSince : now;
-      if (now - wellSince >= WELL.toNanos()
+      if (wait.isOver(report, now)
           || now - begin >= invocation.value(TIMEOUT).toNanos()
           || stop.await(NEXT_LOOK)) {
-        return report;
+        return WellWait.result(report);
       }
     }
   }
@@ -160,9 +137,9 @@ final class FleetStatusCommand {
     }
   }
 
-  private ClusterReport read() {
+  private ClusterReport read(Optional<Duration> proof) {
     try {
-      ClusterReport report = ClusterReport.read(invocation.settings(), isResident());
+      ClusterReport report = ClusterReport.read(invocation.settings(), isResident(), proof);
       List<Problem> problems = new ArrayList<>(wrongSettings(report.problems()));
       problems.addAll(report.problems());
       if (report.handlers() == 0) {
@@ -181,7 +158,7 @@ final class FleetStatusCommand {
       List<Problem> problems = new ArrayList<>(wrongSettings(List.of()));
       problems.add(
           Problem.critical(Kind.AGENT, "the Serf agent does not answer").because(reason(e)));
-      return new ClusterReport(problems, 0, 0, 0, List.of(), /* isInDoubt= */ false);
+      return new ClusterReport(problems, 0, 0, 0, List.of(), FleetUses.NONE);
     }
   }
 

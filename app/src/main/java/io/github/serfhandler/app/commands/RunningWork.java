@@ -24,6 +24,7 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.MetadataFollower;
 import io.github.serfhandler.config.PublishedMetadata;
 import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.discovery.Discovery;
@@ -200,6 +201,8 @@ final class RunningWork implements AutoCloseable {
         }
       }
       if (work.ownsCopy()) {
+        Supplier<List<RolloutProgress>> progress =
+            listening == null ? List::of : listening.replica()::progress;
         shared
             .network()
             .work(
@@ -207,7 +210,7 @@ final class RunningWork implements AutoCloseable {
                     files::status,
                     listening == null ? List::of : listening::handlers,
                     listening == null ? List::of : listening::sources,
-                    listening == null ? List::of : listening.replica()::progress));
+                    () -> shared.fleet().rollouts(progress.get())));
         shared.network().apply(settings);
         shared.fleet().use(new OwnFile(store, confDir, KnownNodes.FILE, LOG), ownKeys());
         shared

@@ -19,22 +19,21 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.ConfigRenderer;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.fleet.FleetStatus;
 import io.github.serfhandler.fleet.InUse;
 import io.github.serfhandler.fleet.KnownNodes;
 import io.github.serfhandler.fleet.ReasonQueries;
 import io.github.serfhandler.fleet.ServiceUse;
-import io.github.serfhandler.fleet.StatusQuery;
 import io.github.serfhandler.health.DownReasons;
 import io.github.serfhandler.health.ServiceTags;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.util.Connections;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -96,9 +95,10 @@ final class WhyCommand {
       String service = command.service(invocation.arguments().get(0));
       List<WhyInstance> instances = command.explain(service, invocation.argument(1));
       command.warnings.forEach(invocation::warn);
-      int status = command.print(service, instances);
-      command.printOtherUsers(service, invocation.argument(1));
-      return status;
+      if (!invocation.value(Rows.FORMAT)) {
+        command.printOtherUsers(service, invocation.argument(1));
+      }
+      return command.print(service, instances);
     }
   }
 
@@ -213,13 +213,16 @@ final class WhyCommand {
       servers.add("the HTTP API");
     }
     boolean isTold = shown.stream().anyMatch(file -> file.unused().isPresent());
+    ServiceName wanted = new ServiceName(service.product(), service.service());
+    boolean isMeantToReach =
+        settings.get(SettingsTable.USES).map(uses -> uses.contains(wanted)).orElse(true);
     return new Knowledge(
         snapshot,
         reasons,
         silent,
         shown,
         servers,
-        isTold
+        isTold || !isMeantToReach
             ? Map.of()
             : refusals(snapshot.view().instances(service.product(), service.service())),
         agentFault);
@@ -237,22 +240,19 @@ final class WhyCommand {
 
   /** Prints which other users of a service do not reach it, or its instances on one node. */
   private void printOtherUsers(String service, Optional<String> node) {
-    KnownNodes known = ClusterReport.knownNodes(settings);
-    if (invocation.value(Rows.FORMAT)
-        || known.nodes().keySet().stream().noneMatch(known::hasHandler)) {
-      return;
-    }
-    StatusQuery query = new StatusQuery(client, snapshot, known);
-    FleetStatus unused = query.ask(/* isHere= */ false, System.currentTimeMillis());
-    for (ServiceUse use : query.uses(QueryEnd.ANSWERS).all()) {
-      boolean isAffected =
-          node.isPresent() ? use.unreached().containsKey(node.get()) : !use.isWell();
-      if (isAffected
-          && use.service().equals(ServiceTags.withoutPort(service))
-          && !use.node().equals(snapshot.self())) {
-        print("");
-        print(use.problem(List.of()).toString());
-      }
+    String name = ServiceTags.withoutPort(service);
+    List<ServiceUse> users =
+        ClusterReport.uses(settings, client, snapshot.catalog(), Set.of(name)).of(name);
+    List<Problem> problems =
+        users.stream()
+            .filter(use -> !use.node().equals(snapshot.self()))
+            .filter(use -> node.map(use.unreached()::containsKey).orElse(!use.isWell()))
+            .map(use -> use.problem(users))
+            .toList();
+    List<String> lines = CatalogCommands.lines(problems);
+    lines.forEach(this::print);
+    if (!lines.isEmpty()) {
+      print("");
     }
   }
 

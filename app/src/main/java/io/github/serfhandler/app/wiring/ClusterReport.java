@@ -17,12 +17,14 @@ import io.github.serfhandler.files.OwnFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.fleet.ClusterProblems;
 import io.github.serfhandler.fleet.ClusterProblems.Evidence;
+import io.github.serfhandler.fleet.FleetQuery;
 import io.github.serfhandler.fleet.FleetStatus;
 import io.github.serfhandler.fleet.FleetUses;
 import io.github.serfhandler.fleet.KnownNodes;
 import io.github.serfhandler.fleet.NodeStatus;
 import io.github.serfhandler.fleet.ReasonQueries;
 import io.github.serfhandler.fleet.StatusQuery;
+import io.github.serfhandler.fleet.UsesQuery;
 import io.github.serfhandler.health.DownReasons;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
@@ -32,9 +34,11 @@ import io.github.serfhandler.problem.ProblemList;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -50,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  * @param services the number of services in the cluster
  * @param handlers the number of nodes where serf-handler answers
  * @param rollouts the versions of configuration that are on their way
- * @param isInDoubt whether a node does not know yet whether it reaches a service
+ * @param uses what the users of services see
  */
 public record ClusterReport(
     List<Problem> problems,
@@ -58,7 +62,7 @@ public record ClusterReport(
     int services,
     int handlers,
     List<RolloutProgress> rollouts,
-    boolean isInDoubt) {
+    FleetUses uses) {
   private static final int MAX_BYTES = 64 * 1024 * 1024;
 
   public ClusterReport {
@@ -68,7 +72,7 @@ public record ClusterReport(
 
   /** Returns the same with other problems. */
   public ClusterReport with(List<Problem> others) {
-    return new ClusterReport(others, nodes, services, handlers, rollouts, isInDoubt);
+    return new ClusterReport(others, nodes, services, handlers, rollouts, uses);
   }
 
   /** Returns whether it has nothing worse than notes. */
@@ -83,6 +87,16 @@ public record ClusterReport(
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not answer
    */
   public static ClusterReport read(Settings settings, boolean isResident) {
+    return read(settings, isResident, Optional.empty());
+  }
+
+  /**
+   * Asks all who know something, and has the users of services connect to them.
+   *
+   * @param proof how old their connections may be; empty for any age
+   */
+  public static ClusterReport read(
+      Settings settings, boolean isResident, Optional<Duration> proof) {
     Clock clock = Clock.systemUTC();
     ProblemList list = new ProblemList(clock);
     List<Problem> saved =
@@ -109,7 +123,7 @@ public record ClusterReport(
       CompletableFuture<DownReasons> reasons = reasons(client, snapshot);
       StatusQuery query = new StatusQuery(client, snapshot, known);
       FleetStatus status = query.ask(isResident, now);
-      FleetUses uses = query.uses(QueryEnd.ANSWERS);
+      FleetUses uses = query.uses(QueryEnd.ANSWERS, proof);
       KnownNodes latest = status.update(known);
       Evidence evidence = new Evidence(reasons.join(), latest, status.isFailedForOthers(self));
       List<Problem> found = new ArrayList<>(ClusterProblems.of(snapshot, evidence, now));
@@ -121,6 +135,7 @@ public record ClusterReport(
       if (!isResident && before.self().equals(self)) {
         found.add(FleetStatus.silent(List.of(self)));
       }
+      list.foundElsewhere(status::found);
       list.others("found", () -> found);
       list.own("own", () -> own.stream().filter(one -> isNew(one, self, found)).toList());
       List<Node> alive =
@@ -137,8 +152,28 @@ public record ClusterReport(
                   .filter(name -> latest.hasHandler(name) || status.answers().containsKey(name))
                   .count(),
           status.rollouts(),
-          uses.isInDoubt());
+          uses);
     }
+  }
+
+  /**
+   * Asks the nodes where serf-handler is known to run what they see of some services.
+   *
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not answer
+   */
+  public static FleetUses uses(
+      Settings settings, SerfClient client, Catalog members, Set<String> services) {
+    KnownNodes known = knownNodes(settings);
+    Set<String> nodes =
+        members.nodes().stream()
+            .filter(ClusterReport::isAlive)
+            .map(Node::name)
+            .filter(name -> known.hasHandler(name) || name.equals(known.self()))
+            .collect(Collectors.toSet());
+    // It is an addition to another answer, which must not wait long for a node that is silent.
+    Duration timeout = Duration.ofSeconds(String.valueOf(nodes.size()).length());
+    return FleetUses.ask(
+        new FleetQuery(client, nodes), nodes, UsesQuery.about(services).request().timeout(timeout));
   }
 
   /** Returns the nodes that the resident agent of this node knows; none if it has saved none. */

@@ -1,14 +1,18 @@
 package io.github.serfhandler.app.commands;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
+import io.github.serfhandler.testkit.Records;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -215,6 +219,35 @@ class LocalServiceCommandsTest {
     // Without an agent, nothing is known.
     writeCheck("critical", "9999-01-01T00:00:00Z");
     assertThat(succeeds("shop/api")).contains(NO_AGENT);
+  }
+
+  @Test
+  void undrainFailsIfNoneOfItsUsersReachesTheService() {
+    agent.members(
+        FakeMember.named("fake").withAddr("127.0.0.2").withTag("svc", "shop/web:80"),
+        FakeMember.named("lb1"),
+        FakeMember.named("lb2"));
+    String closed = "not yet: it does not reach shop/web at 127.0.0.2:80: no answer";
+    Map<String, String> answers = new ConcurrentHashMap<>(Map.of("lb1", closed, "lb2", closed));
+    agent.on(
+        "query",
+        exchange -> {
+          exchange.reply();
+          boolean isAboutUses = "service_uses".equals(exchange.request().field("Name"));
+          for (Map.Entry<String, String> one : answers.entrySet()) {
+            String text = isAboutUses ? "{\"uses\": [[\"shop/web\", \"\", 1]]}" : one.getValue();
+            exchange.reply(Records.response(one.getKey(), text.getBytes(UTF_8)));
+          }
+          exchange.reply(Records.done());
+        });
+    Run failed = undrain("shop/web");
+    assertThat(failed.status()).as(failed.toString()).isEqualTo(1);
+    assertThat(failed.err())
+        .endsWith(
+            "serf-handler: lb1, lb2 do not reach shop/web at 127.0.0.2:80, and no other user does: no"
+                + " answer; open its port in the firewall, and check the network between the nodes\n");
+    answers.put("lb2", "ok");
+    assertThat(succeeds("shop/web")).contains("warning: not all nodes use shop/web yet: lb1: it");
   }
 
   private void writeCheck(String status, String since) throws IOException {

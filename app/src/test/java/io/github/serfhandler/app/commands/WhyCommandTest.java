@@ -193,4 +193,41 @@ class WhyCommandTest {
     agent.close();
     run("why shop/web").assertFailed(1, "cannot reach the Serf agent at ");
   }
+
+  @Test
+  void beginsWithOtherUsersThatDoNotReachItAsServicesEnds() throws IOException {
+    assertThat(run("members").status()).isZero();
+    String known =
+        """
+        {"address": "127.0.0.3:7946", "status": "alive", "listed": true, "since": 0, "handler": true}
+        """;
+    Files.writeString(
+        conf.resolve(".serf-handler/nodes.json"),
+        "{\"self\": \"fake\", \"address\": \"\", \"nodes\": {\"web2\": %s}}".formatted(known));
+    String uses =
+        "{\"uses\": [[\"shop/web\", \"nginx\", 2, 1, \"\", {\"no answer\": [\"web1\"]}]]}";
+    agent.on(
+        "query",
+        exchange -> {
+          exchange.reply();
+          exchange.reply(Records.response("web2", uses.getBytes(UTF_8)));
+          exchange.reply(Records.done());
+        });
+    String line =
+        "warning: web2: nginx reaches 1 of 2 instances of shop/web: web1: no answer; open";
+    assertThat(out("why shop/web web1", 0)).startsWith(line);
+    assertThat(out("why shop/web web2", 0)).doesNotContain(line);
+    String[] options = {"--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr()};
+    assertThat(Run.of("services", "shop/web", options[0], options[1]).err()).startsWith(line);
+    assertThat(Run.of("services", "shop/db", options[0], options[1]).err()).doesNotContain(line);
+  }
+
+  @Test
+  void connectsOnlyToWhatThisNodeIsMeantToReach() throws IOException {
+    assertThat(run("members").status()).isZero();
+    web.close();
+    assertThat(out("why shop/web web1", 0)).contains("cannot connect to");
+    Path settings = Files.writeString(conf.resolve("settings.yml"), "uses: []\n");
+    assertThat(out("why shop/web web1 --config=" + settings, 0)).doesNotContain("cannot connect");
+  }
 }

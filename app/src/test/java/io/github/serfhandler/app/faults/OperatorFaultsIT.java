@@ -126,6 +126,7 @@ class OperatorFaultsIT {
               assertThat(Views.metrics(host))
                   .as("the metrics on " + host.name())
                   .contains(shown.get(host).stream().map(Views::head).toList());
+              check("the metrics for alerts", host, Views.alerts(host));
             }
           });
       long seconds = Duration.ofNanos(System.nanoTime() - begin).toSeconds();
@@ -188,7 +189,8 @@ class OperatorFaultsIT {
     return new Named(
         "critical web2: serf-handler does not answer",
         "it has ended, hangs, or Serf rejects its key",
-        "start it if it was stopped; otherwise see why, there: systemctl status serf-handler");
+        "start it if it was stopped, or give it the rpc_auth of its Serf agent",
+        "there: systemctl status serf-handler");
   }
 
   @Fault("serf-handler is stopped on a web server")
@@ -278,7 +280,7 @@ class OperatorFaultsIT {
             new Named(
                 "critical " + WEB_SERVERS + ": no instance of shop/web is in service",
                 "it works at localhost alone",
-                "3 of 3 in use nevertheless")),
+                "3 of 3 still get requests")),
         () -> fleet.webs().forEach(web -> operated.listen(web, "8080")));
   }
 
@@ -287,12 +289,26 @@ class OperatorFaultsIT {
   void namesAClosedPort(Trial trial) {
     cause(
         trial,
-        () -> fleet.webs().forEach(web -> web.host().drop("ipproto tcp dport 8080")),
+        () -> {
+          fleet.webs().forEach(web -> web.host().drop("ipproto tcp dport 8080"));
+          Output waited = admin1.command("status", "--wait", "--timeout=12s");
+          assertThat(waited.status()).as(waited.toString()).isEqualTo(1);
+          assertThat(waited.out()).contains("lb1: ", "shop/web");
+        },
         new Reading(
-            new Named(
-                "critical lb1: HAProxy reaches 0 of 3 instances of shop/web",
-                WEB_SERVERS + ": no answer",
-                "open its port in the firewall")),
+                new Named(
+                    "critical lb1: HAProxy reaches 0 of 3 instances of shop/web",
+                    WEB_SERVERS + ": no answer",
+                    "open its port in the firewall"))
+            .and(
+                () -> {
+                  String line = "critical: lb1: HAProxy reaches 0 of 3 instances of shop/web";
+                  assertThat(admin1.command("services").err()).startsWith(line);
+                  assertThat(admin1.command("why", "shop/web").out()).startsWith(line);
+                  Output back = web2.command("undrain", "shop/web", "--wait", "--timeout=5s");
+                  assertThat(back.status()).as(back.toString()).isEqualTo(1);
+                  assertThat(back.err()).contains("lb1 does not reach shop/web", "firewall");
+                }),
         () -> fleet.webs().forEach(web -> web.host().dropNothing()));
   }
 
@@ -313,8 +329,7 @@ class OperatorFaultsIT {
         trial,
         () -> shell(web2, "cat /dev/zero >conf/ballast || true"),
         new Reading(
-            new Named(
-                "warning web2: the disk of .* is nearly full", "0 MiB are free", "make room")),
+            new Named("warning web2: the disk of .* is nearly full", " MiB are free", "make room")),
         () -> shell(web2, "rm conf/ballast"));
   }
 

@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The problems as an operator reads them on a machine: by command, page and metrics. Stateless. */
@@ -56,6 +60,30 @@ final class Views {
                     .results()
                     .map(one -> one.group(1) + " " + one.group(2) + ": " + one.group(3))
                     .toList());
+  }
+
+  /** Returns the problems with cause and remedy, as an alert has them from the metrics. */
+  static List<Problem> alerts(Host host) {
+    return get(host, "/metrics")
+        .orElse("")
+        .lines()
+        .filter(line -> line.startsWith("serf_handler_problem_info{"))
+        .map(
+            line ->
+                Problem.of(
+                        Severity.valueOf(label(line, "severity").toUpperCase(Locale.ROOT)),
+                        Kind.valueOf(label(line, "kind").toUpperCase(Locale.ROOT)),
+                        label(line, "problem"))
+                    .because(label(line, "cause"))
+                    .fix(label(line, "remedy"))
+                    .on(List.of(label(line, "nodes"))))
+        .toList();
+  }
+
+  private static String label(String line, String name) {
+    Matcher value = Pattern.compile("[{,]" + name + "=(\"(?:[^\"\\\\]++|\\\\.)*+\")").matcher(line);
+    assertThat(value.find()).as("%s in %s", name, line).isTrue();
+    return JsonValue.parse(value.group(1)).asText(); // Prometheus escapes as JSON does.
   }
 
   /** Asks the API with or without TLS, and accepts any certificate. */
