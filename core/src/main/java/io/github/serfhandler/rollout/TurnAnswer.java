@@ -121,6 +121,13 @@ public record TurnAnswer(
     return new TurnAnswer(state, usesKey, turn, -1, why, isFaulty, isNew);
   }
 
+  /** Returns the same with more in its reason, if it has one. */
+  TurnAnswer adding(String more) {
+    return reason.isEmpty()
+        ? this
+        : new TurnAnswer(state, usesKey, turn, seconds, reason + "; " + more, isFaulty, isNew);
+  }
+
   /** Returns whether all has worked for so long. */
   boolean worksFor(long atLeast) {
     return seconds >= atLeast;

@@ -28,9 +28,20 @@ import java.util.stream.Collectors;
  * a user is in doubt. The rollout fails if a user does not reach a node, unless it did not before
  * the turn either. A user that is silent keeps its last word; one that has never answered is waited
  * for three times, since it may run no serf-handler.
+ *
+ * <p>A reload that restarts the service waits for its users, too, and fails without them. What it
+ * prints may hold secrets and stays on its node. So the users are also asked about a node that has
+ * not worked for ten seconds, and what they say is added if it gives the version back.
  */
 final class UsersProof {
   private static final int QUESTIONS = 3;
+  private static final long SLOW_NANOS = Duration.ofSeconds(10).toNanos();
+
+  /** In a question that demands no new connection. */
+  private static final long ANY_AGE = Duration.ofDays(1).toSeconds();
+
+  /** What a user has said of a node that did not work yet, and when. */
+  private record Hint(String text, long time) {}
 
   private final Host host;
   private final long timeoutNanos;
@@ -49,6 +60,11 @@ final class UsersProof {
 
   /** The answers that wait for the users. */
   private final Map<String, TurnAnswer> held = new HashMap<>();
+
+  /** The nodes that have said in this round that the version still does not work. */
+  private final Set<String> slow = new HashSet<>();
+
+  private final Map<String, Hint> hints = new HashMap<>();
 
   /**
    * Creates it for one rollout.
@@ -75,7 +91,17 @@ final class UsersProof {
     } else {
       held.remove(node);
       doubtedAt.remove(node);
-      rollout.answered(node, answer, host.nanoTime());
+      long now = host.nanoTime();
+      if (isLent && now - lentAt.getOrDefault(node, now) >= SLOW_NANOS) {
+        slow.add(node);
+      }
+      Hint hint = hints.get(node);
+      boolean isExplained =
+          hint != null
+              && now - hint.time <= SLOW_NANOS
+              && answer.state() == State.RETURNED
+              && answer.isFaulty();
+      rollout.answered(node, hint != null && isExplained ? answer.adding(hint.text) : answer, now);
     }
   }
 
@@ -90,14 +116,19 @@ final class UsersProof {
             seconds.put(node, answer.seconds() + 1);
           }
         });
+    boolean needsProof = !seconds.isEmpty();
+    slow.removeIf(node -> members.node(node).filter(UsersProof::hasPort).isEmpty());
+    slow.forEach(node -> seconds.putIfAbsent(node, ANY_AGE));
     Set<String> users = seconds.isEmpty() ? Set.of() : alive(members);
     if (!users.isEmpty()) {
       ask(ReachQuery.of(seconds), users, members);
     }
     long now = host.nanoTime();
+    slow.forEach(node -> remember(node, now));
+    slow.clear();
     answers.forEach(
         (node, answer) -> {
-          String doubt = users.isEmpty() ? "" : doubt(node, users, now, rollout);
+          String doubt = needsProof ? doubt(node, users, now, rollout) : "";
           if (doubt.isEmpty()) {
             doubtedAt.remove(node);
           } else if (now - doubtedAt.computeIfAbsent(node, first -> now) > timeoutNanos) {
@@ -105,6 +136,18 @@ final class UsersProof {
           }
           rollout.answered(node, doubt.isEmpty() ? answer : answer.pending(doubt), now);
         });
+  }
+
+  private void remember(String node, long now) {
+    long lentFor = Duration.ofNanos(now - lentAt.getOrDefault(node, now)).toSeconds();
+    for (Map.Entry<String, List<Doubt>> user : doubts.entrySet()) {
+      for (Doubt doubt : user.getValue()) {
+        if (doubt.node().equals(node) && doubt.seconds() > 0 && doubt.seconds() <= lentFor) {
+          hints.put(node, new Hint(user.getKey() + " does not reach " + doubt.reason(), now));
+          return;
+        }
+      }
+    }
   }
 
   private static Set<String> alive(Catalog members) {

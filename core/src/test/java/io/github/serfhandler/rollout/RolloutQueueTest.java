@@ -153,6 +153,19 @@ class RolloutQueueTest {
   }
 
   @Test
+  void addsWhatUsersSayToTheFailureOfANode() throws Exception {
+    fleet.bad = node -> true;
+    Follower web1 = new Follower("web1");
+    usersSay(web1, node -> List.of(new Doubt(node, "shop/web: no answer", 8, false)));
+    web1.finds("new");
+    runFor(300);
+    assertThat(web1.results)
+        .singleElement()
+        .asString()
+        .matches("FAILED it failed on node.: .+; node0 does not reach shop/web: no answer.*");
+  }
+
+  @Test
   void endsWhenAUserStaysInDoubt() throws Exception {
     Follower web1 = new Follower("web1");
     usersSay(web1, node -> List.of(new Doubt(node, "shop/web: connecting", 0, false)));
