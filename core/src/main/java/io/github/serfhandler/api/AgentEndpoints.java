@@ -41,12 +41,13 @@ final class AgentEndpoints {
   void addTo(HttpServer server) {
     server.route("GET", "/v1/agent/self", plain(AgentEndpoints::self));
     server.route("GET", "/v1/agent/members", this::members);
-    server.route("GET", "/v1/status/leader", plain((data, out) -> out.quoted(leader(data))));
-    server.route(
+    // Consul answers these without a token, and clients ask for them to see whether it runs.
+    server.openRoute("GET", "/v1/status/leader", plain((data, out) -> out.quoted(leader(data))));
+    server.openRoute(
         "GET",
         "/v1/status/peers",
         plain((data, out) -> AnswerWriter.texts(out, List.of(leader(data)))));
-    server.route(
+    server.openRoute(
         "GET",
         "/v1/catalog/datacenters",
         plain((data, out) -> AnswerWriter.texts(out, data.names())));

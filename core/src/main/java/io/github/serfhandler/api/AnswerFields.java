@@ -35,7 +35,8 @@ final class AnswerFields {
           .text("ID", NodeEntry::id)
           .text("Node", NodeEntry::name)
           .text("Address", node -> address(node.addr()))
-          .map("TaggedAddresses", node -> taggedAddresses(node.addr()))
+          .datacenter()
+          .map("TaggedAddresses", NodeEntry::taggedAddresses)
           .map("Meta", NodeEntry::meta);
 
   /** Of the services of a node. */
@@ -48,18 +49,20 @@ final class AnswerFields {
           .map("Meta", entry -> entry.metadata().labels().meta())
           .text("Address", entry -> address(entry.instance().addr()))
           .number("Port", entry -> entry.instance().port())
-          .objects("TaggedAddresses", entry -> entry.metadata().taggedAddresses(), TAGGED_ADDRESS)
+          .objects("TaggedAddresses", ServiceEntry::taggedAddresses, TAGGED_ADDRESS)
+          .flag("EnableTagOverride", ServiceEntry::hasTagOverride)
           .object("Weights", ServiceEntry::weights, WEIGHTS);
 
   /** Of checks. */
   static final FilterFields<CheckEntry> CHECK =
       new FilterFields<CheckEntry>()
           .text("Node", check -> check.node().name())
-          .text("CheckID", CheckEntry::id)
-          .text("Name", CheckEntry::name)
+          .text("CheckID", one -> one.check().id())
+          .text("Name", one -> one.check().name())
           .text("Status", CheckEntry::status)
-          .text("Notes", check -> "")
-          .text("Output", CheckEntry::output)
+          .text("Notes", one -> one.check().notes())
+          .text("Output", one -> one.check().output())
+          .text("Type", one -> one.check().type())
           .text("ServiceID", CheckEntry::serviceId)
           .text("ServiceName", CheckEntry::serviceName)
           .texts("ServiceTags", CheckEntry::serviceTags);
@@ -75,7 +78,8 @@ final class AnswerFields {
           .anyOf("Checks", CheckEntry::allOf, CHECK)
           .text("ID", entry -> entry.node().id())
           .text("Address", entry -> address(entry.node().addr()))
-          .map("TaggedAddresses", entry -> taggedAddresses(entry.node().addr()))
+          .datacenter()
+          .map("TaggedAddresses", entry -> entry.node().taggedAddresses())
           .map("NodeMeta", entry -> entry.node().meta())
           .text("ServiceID", ServiceEntry::id)
           .text("ServiceName", ServiceEntry::service)
@@ -84,8 +88,8 @@ final class AnswerFields {
           .number("ServicePort", entry -> entry.instance().port())
           .texts("ServiceTags", entry -> entry.metadata().labels().tags())
           .map("ServiceMeta", entry -> entry.metadata().labels().meta())
-          .objects(
-              "ServiceTaggedAddresses", entry -> entry.metadata().taggedAddresses(), TAGGED_ADDRESS)
+          .objects("ServiceTaggedAddresses", ServiceEntry::taggedAddresses, TAGGED_ADDRESS)
+          .flag("ServiceEnableTagOverride", ServiceEntry::hasTagOverride)
           .object("ServiceWeights", ServiceEntry::weights, WEIGHTS);
 
   /** Of members. */
@@ -106,7 +110,22 @@ final class AnswerFields {
           .texts("Tags", texts("Tags"))
           .map("Meta", map("Meta"))
           .text("Address", text("Address"))
-          .number("Port", service -> service.required("Port").asLong());
+          .number("Port", service -> service.required("Port").asLong())
+          .text("Datacenter", text("Datacenter"))
+          .flag("EnableTagOverride", service -> service.required("EnableTagOverride").asBoolean())
+          .objects(
+              "TaggedAddresses",
+              service ->
+                  service.member("TaggedAddresses").orElse(JsonObject.EMPTY).asObject().members(),
+              new FilterFields<JsonValue>()
+                  .text("Address", place -> place.required("Address").asText())
+                  .number("Port", place -> place.required("Port").asLong()))
+          .object(
+              "Weights",
+              service -> service.required("Weights"),
+              new FilterFields<JsonValue>()
+                  .number("Passing", weights -> weights.required("Passing").asLong())
+                  .number("Warning", weights -> weights.required("Warning").asLong()));
 
   /** Of {@code /v1/agent/checks}. */
   static final FilterFields<JsonObject> LOCAL_CHECK =
@@ -126,10 +145,6 @@ final class AnswerFields {
 
   private static String address(@Nullable InetAddress address) {
     return address == null ? "" : Addresses.text(address);
-  }
-
-  private static Map<String, String> taggedAddresses(@Nullable InetAddress address) {
-    return Map.of("lan", address(address), "wan", address(address));
   }
 
   private static Function<JsonObject, String> text(String name) {

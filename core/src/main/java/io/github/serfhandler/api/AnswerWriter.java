@@ -1,9 +1,13 @@
 package io.github.serfhandler.api;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.github.serfhandler.api.Datacenter.CheckEntry;
 import io.github.serfhandler.api.Datacenter.NodeEntry;
 import io.github.serfhandler.api.Datacenter.ServiceEntry;
+import io.github.serfhandler.catalog.InstanceMetadata.TaggedAddress;
 import io.github.serfhandler.catalog.InstanceMetadata.Weights;
+import io.github.serfhandler.catalog.Listing.Check;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.util.Utf8Buffer;
@@ -19,6 +23,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes nodes, services and checks as the JSON of Consul's API. Stateless. */
 final class AnswerWriter {
+  /** The end of a node, service or check. Clients with strict types need these members. */
+  private static final String INDEXES = ",\"CreateIndex\":0,\"ModifyIndex\":0}";
+
+  private static final String NO_PROXY = "{\"MeshGateway\":{},\"Expose\":{}}";
+
   private AnswerWriter() {}
 
   /** Returns the text that a writer appends, in UTF-8. */
@@ -88,20 +97,15 @@ final class AnswerWriter {
     nodeFields(out, datacenter, node);
     out.ascii(",\"Meta\":");
     object(out, node.meta(), out::quoted);
-    out.ascii('}');
+    out.ascii(INDEXES);
   }
 
-  /** Serf has one network, so the addresses are the same. */
   private static void nodeFields(Utf8Buffer out, Datacenter datacenter, NodeEntry node) {
     out.ascii("\"ID\":\"").ascii(node.id()).ascii("\",\"Node\":").quoted(node.name());
     out.ascii(",\"Address\":\"");
     address(out, node.addr());
     out.ascii("\",\"Datacenter\":").quoted(datacenter.name());
-    out.ascii(",\"TaggedAddresses\":{\"lan\":\"");
-    address(out, node.addr());
-    out.ascii("\",\"wan\":\"");
-    address(out, node.addr());
-    out.ascii("\"}");
+    object(out.ascii(",\"TaggedAddresses\":"), node.taggedAddresses(), out::quoted);
   }
 
   private static void address(Utf8Buffer out, @Nullable InetAddress address) {
@@ -127,7 +131,8 @@ final class AnswerWriter {
     taggedAddresses(out, ",\"ServiceTaggedAddresses\":", entry);
     out.ascii(",\"ServiceWeights\":");
     weights(out, entry);
-    out.ascii('}');
+    out.ascii(",\"ServiceKind\":\"\"");
+    unused(out, "Service", entry);
   }
 
   /** Writes an instance with its node and checks. */
@@ -136,11 +141,8 @@ final class AnswerWriter {
     node(out, datacenter, entry.node());
     out.ascii(",\"Service\":");
     service(out, entry);
-    out.ascii(",\"Checks\":[");
-    check(out, CheckEntry.of(entry.node()));
-    out.ascii(',');
-    check(out, CheckEntry.of(entry));
-    out.ascii("]}");
+    list(out.ascii(",\"Checks\":"), CheckEntry.allOf(entry), check -> check(out, check));
+    out.ascii('}');
   }
 
   private static void service(Utf8Buffer out, ServiceEntry entry) {
@@ -153,7 +155,26 @@ final class AnswerWriter {
     taggedAddresses(out, ",\"TaggedAddresses\":", entry);
     out.ascii(",\"Weights\":");
     weights(out, entry);
-    out.ascii('}');
+    unused(out, "", entry);
+  }
+
+  /** Ends a service with the members that change nothing. */
+  private static void unused(Utf8Buffer out, String prefix, ServiceEntry entry) {
+    out.ascii(",\"").ascii(prefix).ascii("Proxy\":").ascii(NO_PROXY);
+    out.ascii(",\"").ascii(prefix).ascii("Connect\":{}");
+    if (!entry.hasTagOverride()) {
+      out.ascii(",\"").ascii(prefix).ascii("EnableTagOverride\":false");
+    }
+    entry
+        .unused()
+        .members()
+        .forEach(
+            (name, value) ->
+                out.ascii(',')
+                    .quoted(prefix + name)
+                    .ascii(':')
+                    .raw(value.compact().getBytes(UTF_8)));
+    out.ascii(INDEXES);
   }
 
   private static void weights(Utf8Buffer out, ServiceEntry entry) {
@@ -164,10 +185,11 @@ final class AnswerWriter {
 
   /** Writes the other places where an instance can be reached, if it has some. */
   private static void taggedAddresses(Utf8Buffer out, String name, ServiceEntry entry) {
-    if (!entry.metadata().taggedAddresses().isEmpty()) {
+    Map<String, TaggedAddress> places = entry.taggedAddresses();
+    if (!places.isEmpty()) {
       object(
           out.ascii(name),
-          entry.metadata().taggedAddresses(),
+          places,
           place -> {
             out.ascii("{\"Address\":").quoted(place.address());
             out.ascii(",\"Port\":").number(place.port()).ascii('}');
@@ -176,14 +198,15 @@ final class AnswerWriter {
   }
 
   /** Writes a check. */
-  static void check(Utf8Buffer out, CheckEntry check) {
-    out.ascii("{\"Node\":").quoted(check.node().name()).ascii(",\"CheckID\":").quoted(check.id());
-    out.ascii(",\"Name\":\"").ascii(check.name());
-    out.ascii("\",\"Status\":\"").ascii(check.status()).ascii("\",\"Notes\":\"\",\"Output\":");
-    out.quoted(check.output()).ascii(",\"ServiceID\":").quoted(check.serviceId());
-    out.ascii(",\"ServiceName\":").quoted(check.serviceName()).ascii(",\"ServiceTags\":");
-    texts(out, check.serviceTags());
-    out.ascii('}');
+  static void check(Utf8Buffer out, CheckEntry entry) {
+    Check check = entry.check();
+    out.ascii("{\"Node\":").quoted(entry.node().name()).ascii(",\"CheckID\":").quoted(check.id());
+    out.ascii(",\"Name\":").quoted(check.name()).ascii(",\"Status\":").quoted(check.status());
+    out.ascii(",\"Notes\":").quoted(check.notes()).ascii(",\"Output\":").quoted(check.output());
+    out.ascii(",\"ServiceID\":").quoted(entry.serviceId());
+    out.ascii(",\"ServiceName\":").quoted(entry.serviceName()).ascii(",\"ServiceTags\":");
+    texts(out, entry.serviceTags());
+    out.ascii(",\"Type\":").quoted(check.type()).ascii(",\"Definition\":{}").ascii(INDEXES);
   }
 
   /**

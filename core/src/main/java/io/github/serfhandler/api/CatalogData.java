@@ -4,8 +4,13 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.api.Datacenter.NodeEntry;
 import io.github.serfhandler.api.Datacenter.ServiceEntry;
 import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.InstanceMetadata.Weights;
+import io.github.serfhandler.catalog.Listing;
+import io.github.serfhandler.catalog.Listing.Check;
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.RetainedInstance;
+import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.health.DownReasons;
@@ -35,6 +40,8 @@ final class CatalogData {
   private static final long ENTRY_BYTES = 100;
   private static final int MAX_LARGE = 16;
   private static final String JOINED = "*";
+  private static final String ALIVE = "Agent alive and reachable";
+  private static final Weights EVEN = new Weights(1, 1);
 
   /** The note of an instance whose node has not said why. */
   private static final String DOWN = "out of service: a check on its node fails, or it is drained";
@@ -149,7 +156,7 @@ final class CatalogData {
     Map<String, NodeEntry> entries = new LinkedHashMap<>();
     for (Node node : snapshot.nodes()) {
       boolean alive = node.status() == MemberStatus.ALIVE;
-      String note = alive ? "alive" : retained.get(node.name());
+      String note = alive ? ALIVE : retained.get(node.name());
       if (note != null || node.status() == MemberStatus.FAILED) {
         entries.put(
             node.name(),
@@ -177,11 +184,18 @@ final class CatalogData {
     Set<Instance> passing = new HashSet<>(snapshot.view().instances(product, service));
     Set<Instance> down = new HashSet<>(snapshot.view().down(product, service));
     List<ServiceEntry> entries = new ArrayList<>(instances.size());
+    boolean isEven =
+        instances.stream()
+            .map(Instance::source)
+            .allMatch(
+                one ->
+                    !one.metadata().hasWeights()
+                        && one.weight() == ServiceRegistration.DEFAULT_WEIGHT);
     for (Instance instance : instances) {
       NodeEntry node =
           nodes.getOrDefault(
               instance.node(),
-              new NodeEntry(instance.node(), instance.addr(), true, "alive", Map.of()));
+              new NodeEntry(instance.node(), instance.addr(), true, ALIVE, Map.of()));
       boolean passes = passing.contains(instance);
       String note = instance.source().reason();
       if (passes) {
@@ -194,9 +208,59 @@ final class CatalogData {
           withoutReason.add(instance.node());
         }
       }
-      entries.add(new ServiceEntry(node, name, instance, passes, note));
+      ServiceRegistration source = instance.source();
+      Weights weights = isEven ? EVEN : source.weights();
+      List<Listing.Entry> listed = source.metadata().listing().entries();
+      if (listed.isEmpty()) {
+        entries.add(new ServiceEntry(node, name, instance, source, null, weights, passes, note));
+      }
+      for (Listing.Entry one : listed) {
+        // Workers without a port are one instance, which is in use while one of them works.
+        boolean failsAlone =
+            listed.size() > 1
+                && !source.down()
+                && one.checks().stream().anyMatch(Check::isCritical);
+        boolean hasName = !one.name().isEmpty() && NameRules.legalFor(one.name()).equals(name);
+        entries.add(
+            new ServiceEntry(
+                node,
+                hasName ? one.name() : name,
+                instance,
+                source,
+                withUniqueId(one, instance),
+                weights,
+                passes && !failsAlone,
+                note));
+      }
     }
     return entries;
+  }
+
+  /** Clients keep one instance for each ID of a node, so an application must not hide another. */
+  private Listing.Entry withUniqueId(Listing.Entry entry, Instance instance) {
+    Node node =
+        entry.id().startsWith(instance.node() + ":")
+            ? snapshot.node(instance.node()).orElse(null)
+            : null;
+    for (ServiceRegistration other :
+        node == null ? List.<ServiceRegistration>of() : node.services()) {
+      for (String name : List.of(other.service(), other.product() + "-" + other.service())) {
+        if (node != null
+            && other.metadata().listing().entries().isEmpty()
+            && entry
+                .id()
+                .equals(
+                    ServiceEntry.id(node.name(), node.addr(), name, other.port(), other.addr()))) {
+          return new Listing.Entry(
+              entry.id() + ":registered",
+              entry.name(),
+              entry.hasAddress(),
+              entry.checks(),
+              entry.unused());
+        }
+      }
+    }
+    return entry;
   }
 
   /** Returns the nodes that belong to a product or run a service of it, or belong to none. */
@@ -238,7 +302,7 @@ final class CatalogData {
 
   /** Returns what follows the key of a datacenter in the name of a service's part. */
   static String part(String service) {
-    return "/" + service.toLowerCase(Locale.ROOT);
+    return "/" + NameRules.legalFor(service).toLowerCase(Locale.ROOT);
   }
 
   /** Returns the nodes that have not said why services of theirs are out of service. */

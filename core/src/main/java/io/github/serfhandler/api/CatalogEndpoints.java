@@ -65,8 +65,11 @@ final class CatalogEndpoints {
         "GET",
         "/v1/catalog/nodes",
         list(request -> " nodes", AnswerFields.NODE, CatalogQuery::nodes, AnswerWriter::node));
-    server.route("GET", "/v1/catalog/node/", node(AnswerWriter::nodeWithServices));
-    server.route("GET", "/v1/catalog/node-services/", node(AnswerWriter::nodeWithServiceList));
+    server.route("GET", "/v1/catalog/node/", node(AnswerWriter::nodeWithServices, "null"));
+    server.route(
+        "GET",
+        "/v1/catalog/node-services/",
+        node(AnswerWriter::nodeWithServiceList, "{\"Node\":null,\"Services\":null}"));
     server.route("GET", "/v1/catalog/service/", instances(AnswerWriter::catalogService));
     server.route(
         "GET", "/v1/health/service/", askingReasons(instances(AnswerWriter::healthService)));
@@ -133,8 +136,8 @@ final class CatalogEndpoints {
       Function<ServerRequest, String> part, FilterFields<T> fields, Writer<T> writer) {
     return request -> {
       BlockingQuery wait = BlockingQuery.of(request);
-      Predicate<T> filter = Filter.of(request, fields);
       CatalogQuery query = new CatalogQuery(present.get(), request);
+      Predicate<T> filter = Filter.of(request, fields, query.in().name());
       return catalog
           .await(query.key().datacenter() + part.apply(request), wait)
           .thenApply(version -> answer(version, query.of(version.data()), filter, writer));
@@ -185,7 +188,7 @@ final class CatalogEndpoints {
     void write(Utf8Buffer out, Datacenter datacenter, NodeEntry node, List<ServiceEntry> services);
   }
 
-  private RequestHandler node(NodeWriter writer) {
+  private RequestHandler node(NodeWriter writer, String unknown) {
     return answer(
         request -> " all",
         AnswerFields.SERVICE,
@@ -199,6 +202,6 @@ final class CatalogEndpoints {
                             query.in(),
                             node,
                             query.in().runningOn(node).stream().filter(filter).toList()),
-                    () -> out.ascii("null")));
+                    () -> out.ascii(unknown)));
   }
 }

@@ -4,11 +4,13 @@ import io.github.serfhandler.api.CatalogData.AnswerKey;
 import io.github.serfhandler.api.Datacenter.CheckEntry;
 import io.github.serfhandler.api.Datacenter.NodeEntry;
 import io.github.serfhandler.api.Datacenter.ServiceEntry;
+import io.github.serfhandler.catalog.Listing.Check;
 import io.github.serfhandler.http.HttpException;
 import io.github.serfhandler.http.ServerRequest;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -68,11 +70,21 @@ final class CatalogQuery {
 
   /** Returns whether only instances are wanted whose checks all pass. */
   static boolean isPassing(ServerRequest request) {
-    String passing = request.parameter("passing").orElse("0");
-    if (!YES.contains(passing) && !NO.contains(passing)) {
-      throw new HttpException(400, "Invalid value for ?passing");
+    return flag(request, "passing");
+  }
+
+  /**
+   * Returns a parameter that is true or false in one of Go's spellings; true without a value.
+   *
+   * @throws HttpException for another value
+   */
+  static boolean flag(ServerRequest request, String parameter) {
+    String value = request.parameter(parameter).orElse("0");
+    if (!YES.contains(value) && !NO.contains(value)) {
+      throw new HttpException(
+          400, "Invalid value for ?%s; write true or false".formatted(parameter));
     }
-    return YES.contains(passing);
+    return YES.contains(value);
   }
 
   private static boolean isNear(CatalogData data, ServerRequest request) {
@@ -101,17 +113,27 @@ final class CatalogQuery {
     Map<String, String> all = new HashMap<>();
     for (String pair : pairs) {
       int colon = pair.indexOf(':');
-      if (colon <= 0) {
-        throw new HttpException(400, "write node-meta=NAME:VALUE, with a tag of the Serf agent");
-      }
-      all.put(pair.substring(0, colon), pair.substring(colon + 1));
+      all.put(
+          colon < 0 ? pair : pair.substring(0, colon), colon < 0 ? "" : pair.substring(colon + 1));
     }
     return Map.copyOf(all);
   }
 
-  /** Returns the last part of the path. */
+  /**
+   * Returns the last part of the path.
+   *
+   * @throws HttpException if it is empty
+   */
   static String name(ServerRequest request) {
-    return request.path().split("/", 5)[4];
+    String[] parts = request.path().split("/", 5);
+    if (parts[4].isEmpty()) {
+      throw new HttpException(
+          400,
+          parts[3].startsWith("node")
+              ? "Missing node name"
+              : parts[3].equals("state") ? "Missing check state" : "Missing service name");
+    }
+    return parts[4];
   }
 
   AnswerKey key() {
@@ -141,7 +163,7 @@ final class CatalogQuery {
   List<ServiceEntry> instances() {
     List<ServiceEntry> shown =
         in.instances(name(request)).stream()
-            .filter(entry -> !key.passing() || entry.status().equals("passing"))
+            .filter(entry -> !key.passing() || entry.isPassing())
             .filter(
                 entry ->
                     key.tags().isEmpty()
@@ -153,14 +175,20 @@ final class CatalogQuery {
 
   /** Returns the states of the instances of the service in the path. */
   List<CheckEntry> serviceChecks() {
-    return instances().stream().map(CheckEntry::of).toList();
+    return instances().stream()
+        .flatMap(one -> one.checks().stream())
+        .filter(one -> one.service() != null)
+        .toList();
   }
 
   /** Returns the check of the node in the path with those of its services. */
   List<CheckEntry> nodeChecks() {
     return node()
         .map(
-            node -> checks().stream().filter(one -> one.node().name().equals(node.name())).toList())
+            node ->
+                checks(/* withUnchecked= */ false).stream()
+                    .filter(one -> one.node().name().equals(node.name()))
+                    .toList())
         .orElse(List.of());
   }
 
@@ -170,15 +198,54 @@ final class CatalogQuery {
     if (!STATES.contains(state)) {
       throw new HttpException(400, "Invalid state; use any, passing, warning or critical");
     }
-    return checks().stream()
+    return checks(/* withUnchecked= */ true).stream()
         .filter(one -> state.equals("any") || state.equals(one.status()))
         .toList();
   }
 
-  private List<CheckEntry> checks() {
+  /**
+   * Returns all checks, each once.
+   *
+   * @param withUnchecked whether the checks of each service tell its state alone, also if it has
+   *     none or a check of its node fails: fabio reads nothing else
+   */
+  private List<CheckEntry> checks(boolean withUnchecked) {
+    Map<List<String>, CheckEntry> ofNodes = new LinkedHashMap<>();
+    List<CheckEntry> ofServices = new ArrayList<>();
+    for (List<ServiceEntry> all : in.services().values()) {
+      for (ServiceEntry one : all) {
+        int before = ofServices.size();
+        for (CheckEntry check : one.checks()) {
+          if (check.service() != null) {
+            ofServices.add(check);
+          } else {
+            // It passes for a service whose instances all stay in use.
+            ofNodes.merge(
+                List.of(one.node().name(), check.check().id()),
+                check,
+                (first, next) -> first.check().isCritical() ? next : first);
+          }
+        }
+        boolean isOutByNode =
+            !one.passing()
+                && ofServices.subList(before, ofServices.size()).stream()
+                    .noneMatch(check -> check.check().isCritical());
+        if (withUnchecked && ofServices.size() == before) {
+          ofServices.add(one.summary());
+        } else if (withUnchecked && isOutByNode) {
+          ofServices
+              .subList(before, ofServices.size())
+              .replaceAll(
+                  check ->
+                      new CheckEntry(
+                          one.node(), one, check.check().with(Check.CRITICAL, one.note())));
+        }
+      }
+    }
     List<CheckEntry> checks = new ArrayList<>();
     in.nodes().forEach(node -> checks.add(CheckEntry.of(node)));
-    in.services().values().forEach(all -> all.forEach(one -> checks.add(CheckEntry.of(one))));
+    checks.addAll(ofNodes.values());
+    checks.addAll(ofServices);
     checks.removeIf(one -> !isShown(one.node()));
     return checks;
   }

@@ -40,6 +40,7 @@ final class Filter<T> {
 
   private final String text;
   private final FilterFields<T> fields;
+  private final String datacenter;
   private final AtomicInteger steps = new AtomicInteger();
   private int next;
   private int depth;
@@ -53,7 +54,8 @@ final class Filter<T> {
    */
   private record Operand(int start, List<String> path, String value) {}
 
-  private Filter(String text, FilterFields<T> fields) {
+  private Filter(String text, FilterFields<T> fields, String datacenter) {
+    this.datacenter = datacenter;
     this.text = text;
     this.fields = fields;
   }
@@ -64,19 +66,28 @@ final class Filter<T> {
    * @throws HttpException with the position and what was expected there, if it is invalid
    */
   static <T> Predicate<T> of(ServerRequest request, FilterFields<T> fields) {
+    return of(request, fields, "");
+  }
+
+  /** Returns the filter of a request for the elements of a datacenter. */
+  static <T> Predicate<T> of(ServerRequest request, FilterFields<T> fields, String datacenter) {
     String text = request.parameter("filter").orElse("");
-    return text.isBlank() ? element -> true : parse(text, fields);
+    return text.isBlank() ? element -> true : parse(text, fields, datacenter);
   }
 
   /** The same for the text of a filter. */
   static <T> Predicate<T> parse(String text, FilterFields<T> fields) {
+    return parse(text, fields, "");
+  }
+
+  private static <T> Predicate<T> parse(String text, FilterFields<T> fields, String datacenter) {
     if (text.length() > MAX_LENGTH) {
       throw new HttpException(
           400,
           "invalid filter: it has %d characters, at most %d are possible"
               .formatted(text.length(), MAX_LENGTH));
     }
-    Filter<T> parser = new Filter<>(text, fields);
+    Filter<T> parser = new Filter<>(text, fields, datacenter);
     Predicate<T> all = parser.or();
     if (parser.peek() != END) {
       throw parser.expected("\"and\", \"or\" or the end");
@@ -173,7 +184,7 @@ final class Filter<T> {
       throw error(field.start(), "expected the name of a field, as " + fields.names());
     }
     try {
-      return fields.test(field.path(), new Comparison(operator, negated, value, steps));
+      return fields.test(field.path(), new Comparison(operator, negated, value, steps, datacenter));
     } catch (IllegalArgumentException e) {
       throw error(field.start(), String.valueOf(e.getMessage()));
     }

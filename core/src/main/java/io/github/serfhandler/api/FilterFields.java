@@ -46,8 +46,10 @@ final class FilterFields<T> {
    *
    * @param value {@code ""} where it needs none
    * @param steps counts what all patterns of the filter look at
+   * @param datacenter the one that has all elements
    */
-  record Comparison(Operator operator, boolean negated, String value, AtomicInteger steps) {
+  record Comparison(
+      Operator operator, boolean negated, String value, AtomicInteger steps, String datacenter) {
     /** Returns a predicate that applies the negation. */
     private <V extends @Nullable Object> Predicate<V> of(Predicate<V> comparison) {
       return negated ? comparison.negate() : comparison;
@@ -106,6 +108,35 @@ final class FilterFields<T> {
           requireEnd(rest);
           Predicate<@Nullable String> matches = text(test);
           return element -> matches.test(getter.apply(element));
+        });
+  }
+
+  /** Adds the name of the datacenter. */
+  FilterFields<T> datacenter() {
+    return add(
+        "Datacenter",
+        (rest, test) -> {
+          requireEnd(rest);
+          boolean matches = text(test).test(test.datacenter());
+          return element -> matches;
+        });
+  }
+
+  /** Adds a truth value. */
+  FilterFields<T> flag(String name, Predicate<T> getter) {
+    return add(
+        name,
+        (rest, test) -> {
+          requireEnd(rest);
+          if (test.operator() != Operator.EQUALS) {
+            throw test.unsupported("true or false");
+          }
+          boolean value = test.value().equalsIgnoreCase("true");
+          if (!value && !test.value().equalsIgnoreCase("false")) {
+            throw new IllegalArgumentException(
+                "expected true or false, found " + SafeText.quote(test.value()));
+          }
+          return test.of(element -> getter.test(element) == value);
         });
   }
 

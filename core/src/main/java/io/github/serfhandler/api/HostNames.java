@@ -21,17 +21,29 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The addresses of services that have registered with a host name. A name may move to another
  * machine, as after a failover of a database; its service follows within seconds. While a name
- * cannot be resolved, its last address counts. Thread-safe.
+ * cannot be resolved, its last address counts; a service that has never had one is not announced.
+ * Thread-safe.
  */
 final class HostNames implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
   private static final int MAX_LOOKUPS = 100;
   private static final long LOOK_NANOS = Duration.ofSeconds(5).toNanos();
+
+  private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}");
+
+  /**
+   * Where a service is. Immutable.
+   *
+   * @param address null if others reach it at the address of the node, or if it is not known
+   * @param isKnown false for a host name that cannot be resolved now
+   */
+  record Place(@Nullable InetAddress address, boolean isKnown) {}
 
   /** Resolves a name, which can take seconds. */
   interface Resolver {
@@ -62,21 +74,20 @@ final class HostNames implements AutoCloseable {
   }
 
   /**
-   * Returns the address of a service, as its application has sent it; null if others reach it at
-   * the address of the node.
+   * Returns where a service is, from the address that its application has sent.
    *
    * @param isTrusted whether no other local user can have sent it; these get half of the places
    */
-  CompletionStage<@Nullable InetAddress> address(String host, boolean isTrusted) {
+  CompletionStage<Place> place(String host, boolean isTrusted) {
     InetAddress literal = Addresses.parse(host);
     if (host.isEmpty() || literal != null) {
-      return CompletableFuture.completedFuture(ownToNull(literal));
+      return CompletableFuture.completedFuture(new Place(ownToNull(literal), true));
     }
     if (!isTrusted && !openPlaces.tryAcquire()) {
       throw tooMany();
     }
     try {
-      return CompletableFuture.supplyAsync(() -> ownToNull(resolve(host)), executor)
+      return CompletableFuture.supplyAsync(() -> resolve(host), executor)
           .whenComplete((address, error) -> openPlaces.release(isTrusted ? 0 : 1));
     } catch (RejectedExecutionException e) {
       openPlaces.release(isTrusted ? 0 : 1);
@@ -88,12 +99,17 @@ final class HostNames implements AutoCloseable {
     return new HttpException(503, "too many host names are being resolved; try again");
   }
 
-  private InetAddress resolve(String host) {
+  private Place resolve(String host) {
     try {
-      return resolver.resolve(host);
+      return new Place(ownToNull(resolver.resolve(host)), true);
     } catch (UnknownHostException e) {
+      if (HOST.matcher(host).matches()) {
+        return new Place(null, false);
+      }
       throw new HttpException(
-          400, "cannot resolve the Address " + SafeText.quote(host) + "; register an IP address");
+          400,
+          "cannot resolve the Address %s, which is no host name; register a name or an IP address, and the port in Port"
+              .formatted(SafeText.quote(host)));
     }
   }
 
@@ -144,7 +160,8 @@ final class HostNames implements AutoCloseable {
       if (address != null) {
         refused.put(moved.id(), address);
       }
-      LOG.log(Level.WARNING, moved + " keeps its old address: " + e.getMessage());
+      LOG.log(
+          Level.WARNING, moved + " does not get the address of its host name: " + e.getMessage());
       return false;
     }
   }

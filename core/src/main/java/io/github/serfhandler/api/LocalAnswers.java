@@ -3,6 +3,7 @@ package io.github.serfhandler.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.api.Datacenter.ServiceEntry;
+import io.github.serfhandler.catalog.Listing.Check;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.health.CheckState;
@@ -14,17 +15,19 @@ import io.github.serfhandler.health.ServiceState;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Sha256;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +36,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalAnswers {
   private static final int HASH_BYTES = 8;
-  private static final String MAINTENANCE = "maintenance";
+
+  /** From the best to the worst. */
+  private static final List<String> STATES =
+      List.of(Check.PASSING, Check.WARNING, Check.CRITICAL, Check.MAINTENANCE);
 
   private final LocalServices services;
   private final Supplier<@Nullable Snapshot> snapshot;
@@ -43,7 +49,7 @@ final class LocalAnswers {
     this.snapshot = snapshot;
   }
 
-  /** Returns the ID of a service from its registration, also for the one in the catalog. */
+  /** Returns the ID of a service from its registration, also for {@code NODE:SERVICE:PORT}. */
   String registeredId(String id) {
     Snapshot newest = snapshot.get();
     if (newest == null || services.service(id).isPresent()) {
@@ -66,12 +72,20 @@ final class LocalAnswers {
   /** Returns the other node to which an ID of the catalog belongs. */
   Optional<String> otherNode(String id) {
     Snapshot newest = snapshot.get();
-    return newest == null
-        ? Optional.empty()
-        : newest
-            .node(id.split(":", 2)[0])
-            .map(Node::name)
-            .filter(name -> !name.equals(newest.self()));
+    if (newest == null) {
+      return Optional.empty();
+    }
+    String start = id.split(":", 2)[0];
+    return newest.nodes().stream()
+        .filter(node -> !node.name().equals(newest.self()))
+        .filter(
+            node ->
+                node.name().equals(start)
+                    || node.services().stream()
+                        .flatMap(one -> one.metadata().listing().entries().stream())
+                        .anyMatch(entry -> entry.id().equals(id)))
+        .map(Node::name)
+        .findFirst();
   }
 
   /** Returns all services by their IDs. */
@@ -98,7 +112,19 @@ final class LocalAnswers {
     json.put("Weights", JsonObject.builder().put("Passing", 1).put("Warning", 1).build());
     json.put("EnableTagOverride", JsonValue.of(false));
     json.putAll(registered.without("Name").members());
-    json.put("Service", JsonValue.of(state.service().name()));
+    json.put("Service", JsonValue.of(state.service().registeredName()));
+    String address = state.service().details().address();
+    InetAddress literal = Addresses.parse(address);
+    if (literal != null) {
+      JsonValue place =
+          JsonObject.builder().put("Address", address).put("Port", state.service().port()).build();
+      Map<String, JsonValue> tagged = new TreeMap<>();
+      Datacenter.networks(literal).forEach(network -> tagged.put(network, place));
+      registered
+          .member("TaggedAddresses")
+          .ifPresent(sent -> tagged.putAll(sent.asObject().members()));
+      json.put("TaggedAddresses", JsonObject.of(tagged));
+    }
     json.put("Datacenter", JsonValue.of(product.isEmpty() ? first : product));
     return JsonObject.of(json);
   }
@@ -120,11 +146,7 @@ final class LocalAnswers {
   private List<JsonObject> nodeChecks(boolean hasSecrets) {
     List<JsonObject> all = new ArrayList<>();
     services.nodeChecks().forEach(check -> all.add(check(check, null, hasSecrets)));
-    if (services.isNodeDrained()) {
-      all.add(
-          maintenance(
-              "_node_maintenance", "Node Maintenance Mode", services.nodeReason(), "", null));
-    }
+    services.nodeMaintenance().ifPresent(check -> all.add(check(check, null)));
     return all;
   }
 
@@ -136,28 +158,24 @@ final class LocalAnswers {
     for (CheckState check : byService.getOrDefault(service.id(), List.of())) {
       all.add(check(check, service, hasSecrets));
     }
-    if (state.drained() && !services.isNodeDrained()) {
-      all.add(
-          maintenance(
-              "_service_maintenance:" + service.id(),
-              "Service Maintenance Mode",
-              services.drainReason(service),
-              state.reason(),
-              service));
-    }
+    services.maintenance(service).ifPresent(check -> all.add(check(check, service)));
     return all;
   }
 
   private JsonObject check(CheckState state, @Nullable LocalService service, boolean hasSecrets) {
     JsonObject definition = ServiceJson.check(state.check(), hasSecrets);
+    HealthStatus status =
+        state.status() == HealthStatus.PENDING ? HealthStatus.CRITICAL : state.status();
     return check(
-            state.check().id(),
-            state.check().name(),
-            state.status() == HealthStatus.PENDING ? HealthStatus.CRITICAL : state.status(),
-            state.check().options().notes(),
-            hasSecrets ? state.output() : state.publicOutput(),
+            new Check(
+                state.check().id(),
+                state.check().name(),
+                state.check().kind().type(),
+                status.word(),
+                state.check().options().notes(),
+                hasSecrets ? state.output() : state.publicOutput(),
+                service == null),
             service)
-        .with("Type", JsonValue.of(state.check().kind().name().toLowerCase(Locale.ROOT)))
         .with("Interval", definition.required("Interval"))
         .with("Timeout", definition.required("Timeout"))
         .with(
@@ -165,29 +183,21 @@ final class LocalAnswers {
             definition.without("CheckID").without("Name").without("Notes").without("Separate"));
   }
 
-  private JsonObject maintenance(
-      String id, String name, String reason, String output, @Nullable LocalService service) {
-    return check(id, name, HealthStatus.CRITICAL, reason, output, service)
-        .with("Type", JsonValue.of(MAINTENANCE));
-  }
-
-  private JsonObject check(
-      String id,
-      String name,
-      HealthStatus status,
-      String notes,
-      String output,
-      @Nullable LocalService service) {
+  private JsonObject check(Check check, @Nullable LocalService service) {
     Snapshot newest = snapshot.get();
     return JsonObject.builder()
         .put("Node", newest == null ? "" : newest.self())
-        .put("CheckID", id)
-        .put("Name", name)
-        .put("Status", status.word())
-        .put("Notes", notes)
-        .put("Output", output)
+        .put("CheckID", check.id())
+        .put("Name", check.name())
+        .put("Status", check.status())
+        .put("Notes", check.notes())
+        .put("Output", check.output())
+        .put("Type", check.type())
+        .put("Definition", JsonObject.EMPTY)
+        .put("CreateIndex", 0)
+        .put("ModifyIndex", 0)
         .put("ServiceID", service == null ? "" : service.id())
-        .put("ServiceName", service == null ? "" : service.name())
+        .put("ServiceName", service == null ? "" : service.registeredName())
         .put("ServiceTags", JsonArray.ofTexts(service == null ? List.of() : service.tags()))
         .build();
   }
@@ -207,22 +217,22 @@ final class LocalAnswers {
     List<JsonObject> checks = new ArrayList<>(nodeChecks(hasSecrets));
     checks.addAll(checks(state, byService, hasSecrets));
     return JsonObject.builder()
-        .put("AggregatedStatus", worst(checks, "Status").word())
+        .put(
+            "AggregatedStatus",
+            worst(
+                checks.stream()
+                    .map(
+                        check ->
+                            check.required("Type").asText().equals(Check.MAINTENANCE)
+                                ? Check.MAINTENANCE
+                                : check.required("Status").asText())))
         .put("Service", service(state))
         .put("Checks", JsonArray.of(checks))
         .build();
   }
 
-  /** Returns the worst status in this member of all objects. */
-  static HealthStatus worst(List<JsonObject> objects, String member) {
-    HealthStatus worst = HealthStatus.PASSING;
-    for (JsonObject one : objects) {
-      for (HealthStatus status : HealthStatus.values()) {
-        if (status.word().equals(one.required(member).asText()) && status.compareTo(worst) > 0) {
-          worst = status;
-        }
-      }
-    }
-    return worst;
+  /** Returns the worst of some states. */
+  static String worst(Stream<String> states) {
+    return states.max(Comparator.comparing(STATES::indexOf)).orElse(Check.PASSING);
   }
 }

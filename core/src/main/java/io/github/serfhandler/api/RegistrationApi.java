@@ -2,6 +2,8 @@ package io.github.serfhandler.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.catalog.Listing;
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.files.StoreException;
@@ -50,6 +52,10 @@ public final class RegistrationApi implements AutoCloseable {
   private static final String HASH = "X-Consul-ContentHash";
   private static final int MAX_REPORT = 200;
   private static final int MAX_REPORTS = 100;
+  private static final int MAX_QUOTED = 300;
+
+  private static final JsonValue NO_HEALTH =
+      JsonValue.parse("{\"AggregatedStatus\":\"critical\",\"Service\":null,\"Checks\":null}");
 
   /** How often a request looks whether the service for which it waits has changed. */
   private static final long LOOK_NANOS = Duration.ofSeconds(1).toNanos();
@@ -185,36 +191,58 @@ public final class RegistrationApi implements AutoCloseable {
     return request.path().split("/", part + 1)[part];
   }
 
-  private void requireKnown(boolean known, String what, ServerRequest request) {
-    if (!known) {
-      throw unknown(what, rest(request, 5));
+  /** Returns the ID in the path of a change. */
+  private static String id(ServerRequest request, String what) {
+    String id = rest(request, 5);
+    if (id.isEmpty()) {
+      throw new HttpException(400, "Missing %s ID; add it to the path".formatted(what));
     }
+    return id;
   }
 
-  private HttpException unknown(String what, String id) {
+  /** Clients register again when they read Consul's words. */
+  private HttpException unknownService(int status, String id) {
     String ids =
         services.services().stream()
             .map(ServiceState::service)
-            .filter(service -> what.equals("service") && service.name().equals(id))
+            .filter(service -> service.registeredName().equals(id))
             .map(service -> SafeText.quote(service.id()))
             .collect(Collectors.joining(" or "));
     String hint =
         ids.isEmpty()
-            ? answers.otherNode(id).map(node -> "; send the request to " + node).orElse("")
-            : ", which is a name; use the ID " + ids;
-    return new HttpException(404, "unknown " + what + " ID " + SafeText.quote(id) + hint);
+            ? answers.otherNode(id).map(node -> " Send the request to " + node + ".").orElse("")
+            : " Use the ID " + ids + ".";
+    return new HttpException(
+        status,
+        "Unknown service ID %s. Ensure that the service ID is passed, not the service name.%s"
+            .formatted(quote(id), hint));
+  }
+
+  /**
+   * Clients register again when they read Consul's words: some those of before its version 1.11.
+   */
+  private static HttpException unknownCheck(String id) {
+    return new HttpException(
+        404,
+        "Unknown check ID %1$s. Ensure that the check ID is passed, not the check name. CheckID %1$s does not have associated TTL"
+            .formatted(quote(id)));
+  }
+
+  /** Not shortened, as clients look for the text with their ID. */
+  private static String quote(String id) {
+    return SafeText.quote(id, MAX_QUOTED);
   }
 
   private CompletionStage<ServerResponse> register(ServerRequest request) {
     requireLocal(request);
     RegistrationBody body = RegistrationBody.of(request.body());
     String product = request.parameter("dc").orElse("");
-    boolean isReplacing = isTrue(request, "replace-existing-checks");
+    boolean isReplacing = CatalogQuery.flag(request, "replace-existing-checks");
     return names
-        .address(body.text("Address"), request.sender().allowed())
+        .place(body.text("Address"), request.sender().allowed())
         .thenApply(
-            address -> {
-              register(request.sender(), body, product, address, isReplacing);
+            place -> {
+              register(request.sender(), body, product, place, isReplacing);
               reportUnknown(request, /* isCheck= */ false);
               names.follow();
               return done();
@@ -225,22 +253,50 @@ public final class RegistrationApi implements AutoCloseable {
       Sender sender,
       RegistrationBody body,
       String product,
-      @Nullable InetAddress address,
+      HostNames.Place place,
       boolean isReplacing) {
     try {
-      LocalService registered = body.service(product, address);
       synchronized (openAccess) {
+        LocalService registered = body.service(product, place.address());
+        if (!place.isKnown()) {
+          registered = atLastAddress(body, registered);
+        }
         LocalService service = isReplacing ? registered : services.withSeparateChecks(registered);
         if (!sender.allowed()) {
           openAccess.requireOwn(service);
         }
         services.register(service, owner(sender));
+        if (service.details().isUnresolved()) {
+          warnOnce(
+              "%s is announced when its Address %s can be resolved"
+                  .formatted(
+                      SafeText.quote(service.registeredName()),
+                      SafeText.quote(service.details().address())));
+        }
+        if (!service.registeredName().equals(service.name())) {
+          warnOnce(
+              "%s has the name %s in files, tags and commands, which need 1 to 63 of A-Z a-z 0-9 . _ -"
+                  .formatted(SafeText.quote(service.registeredName()), service.name()));
+        }
       }
     } catch (NotAllowedException e) {
       throw new HttpException(403, String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException e) {
       throw new HttpException(400, String.valueOf(e.getMessage()));
     }
+  }
+
+  /** Returns a service whose host name cannot be resolved now, at the last address of that name. */
+  private LocalService atLastAddress(RegistrationBody body, LocalService service) {
+    return services
+        .service(service.id())
+        .map(ServiceState::service)
+        .filter(
+            old ->
+                old.details().address().equals(service.details().address())
+                    && !old.details().isUnresolved())
+        .map(old -> body.service(service.product(), old.addr()))
+        .orElseGet(service::unresolved);
   }
 
   /**
@@ -255,27 +311,38 @@ public final class RegistrationApi implements AutoCloseable {
           SafeText.quote(RegistrationBody.of(request.body()).text("Name"))
               + " has unknown members, which have no effect: "
               + SafeText.shorten(SafeText.escape(String.join(", ", unknown)), MAX_REPORT);
-      if (reported.size() < MAX_REPORTS && reported.add(found)) {
-        log.log(Level.WARNING, "the registration of " + found);
-      }
+      warnOnce(found);
+    }
+  }
+
+  private void warnOnce(String found) {
+    if (reported.size() < MAX_REPORTS && reported.add(found)) {
+      log.log(Level.WARNING, "the registration of " + found);
     }
   }
 
   private void deregister(ServerRequest request) {
-    String id = answers.registeredId(rest(request, 5));
-    requireKnown(services.deregister(id, by(request)), "service", request);
+    String id = id(request, "service");
+    if (!services.deregister(answers.registeredId(id), by(request))) {
+      throw unknownService(404, id);
+    }
   }
 
   private void removeCheck(ServerRequest request) {
-    String id = rest(request, 5);
-    requireKnown(services.removeCheck(id, by(request)), "check", request);
+    String id = id(request, "check");
+    if (!services.removeCheck(id, by(request))) {
+      throw unknownCheck(id);
+    }
   }
 
   private void registerCheck(ServerRequest request) {
     RegistrationBody body = RegistrationBody.of(request.body());
     String service = answers.registeredId(body.text("ServiceID"));
     if (!service.isEmpty() && services.service(service).isEmpty()) {
-      throw new HttpException(400, String.valueOf(unknown("service", service).getMessage()));
+      throw new HttpException(
+          400,
+          "ServiceID %s does not exist. %s"
+              .formatted(quote(service), unknownService(400, service).getMessage()));
     }
     String name = body.text("Name");
     services.addCheck(
@@ -288,8 +355,10 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   private void report(ServerRequest request, HealthStatus status, String output) {
-    String id = rest(request, 5);
-    requireKnown(services.report(id, status, output, by(request)), "check", request);
+    String id = id(request, "check");
+    if (!services.report(id, status, output, by(request))) {
+      throw unknownCheck(id);
+    }
   }
 
   private void update(ServerRequest request) {
@@ -299,7 +368,7 @@ public final class RegistrationApi implements AutoCloseable {
 
   private void maintainService(ServerRequest request) {
     boolean enabled = isEnabled(request);
-    drain(find(request, 5).service().toString(), enabled, request);
+    drain(find(id(request, "service")).service().toString(), enabled, request);
   }
 
   private void maintainNode(ServerRequest request) {
@@ -317,10 +386,10 @@ public final class RegistrationApi implements AutoCloseable {
 
   private static boolean isEnabled(ServerRequest request) {
     String enable = request.parameter("enable").orElse("");
-    if (!enable.equals("true") && !enable.equals("false")) {
-      throw new HttpException(400, "add ?enable=true or ?enable=false");
+    if (enable.isEmpty()) {
+      throw new HttpException(400, "Missing value for enable; add ?enable=true or ?enable=false");
     }
-    return enable.equals("true");
+    return CatalogQuery.flag(request, "enable");
   }
 
   private void drain(String service, boolean enabled, ServerRequest request) {
@@ -339,9 +408,8 @@ public final class RegistrationApi implements AutoCloseable {
     return new Owner(sender.allowed(), sender.user());
   }
 
-  private ServiceState find(ServerRequest request, int part) {
-    String id = answers.registeredId(rest(request, part));
-    return services.service(id).orElseThrow(() -> unknown("service", id));
+  private ServiceState find(String id) {
+    return services.service(answers.registeredId(id)).orElseThrow(() -> unknownService(404, id));
   }
 
   /** Answers at once, or when a service has another hash than the one in the request. */
@@ -371,7 +439,7 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   private ServerResponse currentService(ServerRequest request) {
-    JsonObject service = answers.serviceWithHash(find(request, 4));
+    JsonObject service = answers.serviceWithHash(find(rest(request, 4)));
     return new ServerResponse(
         200,
         JSON,
@@ -383,11 +451,11 @@ public final class RegistrationApi implements AutoCloseable {
     String id = answers.registeredId(rest(request, 6));
     List<JsonObject> found =
         answers.health(services.service(id).stream().toList(), request.sender().allowed());
-    return health(request, found, found.isEmpty() ? JsonObject.EMPTY : found.get(0));
+    return health(request, found, found.isEmpty() ? NO_HEALTH : found.get(0));
   }
 
   private CompletionStage<ServerResponse> healthOfName(ServerRequest request) {
-    String name = rest(request, 6);
+    String name = NameRules.legalFor(rest(request, 6));
     List<ServiceState> states =
         services.services().stream()
             .filter(state -> state.service().name().equalsIgnoreCase(name))
@@ -399,12 +467,17 @@ public final class RegistrationApi implements AutoCloseable {
   /** Answers with the worst status of some services, for load balancers as the status of HTTP. */
   private static CompletionStage<ServerResponse> health(
       ServerRequest request, List<JsonObject> found, JsonValue all) {
-    HealthStatus worst = LocalAnswers.worst(found, "AggregatedStatus");
-    int status =
+    String word =
         found.isEmpty()
-            ? 404
-            : worst == HealthStatus.PASSING ? 200 : worst == HealthStatus.WARNING ? 429 : 503;
-    String word = found.isEmpty() ? HealthStatus.CRITICAL.word() : worst.word();
+            ? Listing.Check.CRITICAL
+            : LocalAnswers.worst(
+                found.stream().map(one -> one.required("AggregatedStatus").asText()));
+    int status =
+        switch (word) {
+          case Listing.Check.PASSING -> 200;
+          case Listing.Check.WARNING -> 429;
+          default -> found.isEmpty() ? 404 : 503;
+        };
     return request.parameter("format").orElse("").equals("text")
         ? new ServerResponse(status, "text/plain", Map.of(), word.getBytes(UTF_8)).now()
         : new ServerResponse(status, JSON, Map.of(), all.compact().getBytes(UTF_8)).now();
@@ -421,14 +494,6 @@ public final class RegistrationApi implements AutoCloseable {
 
   private static CompletionStage<ServerResponse> json(JsonValue value) {
     return ServerResponse.of(JSON, value.compact().getBytes(UTF_8)).now();
-  }
-
-  private static boolean isTrue(ServerRequest request, String name) {
-    String value = request.parameter(name).orElse("false");
-    if (!List.of("", "true", "false", "1", "0").contains(value)) {
-      throw new HttpException(400, name + " is true or false");
-    }
-    return !value.equals("false") && !value.equals("0");
   }
 
   @Override

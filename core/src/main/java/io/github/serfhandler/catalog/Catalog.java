@@ -24,11 +24,12 @@ public final class Catalog {
    *
    * @param up those on alive nodes that are in service
    * @param down those on alive nodes that are out of service
-   * @param starting those of them that have not worked yet
+   * @param excluded those that are out of service whatever the others do, and not in {@code down}:
+   *     they have not worked yet, or are in maintenance
    * @param failed those on failed nodes
    */
   record Instances(
-      List<Instance> up, List<Instance> down, List<Instance> starting, List<Instance> failed) {
+      List<Instance> up, List<Instance> down, List<Instance> excluded, List<Instance> failed) {
     static final Instances NONE = new Instances(List.of(), List.of(), List.of(), List.of());
   }
 
@@ -92,8 +93,8 @@ public final class Catalog {
       List<Instance> list =
           !isAlive
               ? instances.failed
-              : service.starting()
-                  ? instances.starting
+              : service.starting() || service.isInMaintenance()
+                  ? instances.excluded
                   : service.down() ? instances.down : instances.up;
       list.add(node.instance(service));
     }
@@ -202,8 +203,8 @@ public final class Catalog {
   /**
    * Returns whether all instances of a service on alive nodes are out of service, and there are
    * several. Then they are shown nevertheless: a shared database that fails, or a wrong check, must
-   * not empty the files. Those that have never worked neither count nor are shown. Depends on
-   * nothing but the members, so that all nodes agree.
+   * not empty the files. Those that have never worked, and those in maintenance, neither count nor
+   * are shown. Depends on nothing but the members, so that all nodes agree.
    */
   public boolean isAllDown(String product, String service) {
     return isAllDown(instances(product, service));
@@ -240,10 +241,10 @@ public final class Catalog {
       SortedMap<String, SortedMap<String, List<Instance>>> down) {
     boolean allDown = isAllDown(instances);
     shown.put(service, allDown ? instances.down : instances.up);
-    List<Instance> leftOut = instances.starting;
+    List<Instance> leftOut = instances.excluded;
     if (!allDown && !instances.down.isEmpty()) {
       leftOut = new ArrayList<>(instances.down);
-      leftOut.addAll(instances.starting);
+      leftOut.addAll(instances.excluded);
     }
     if (!leftOut.isEmpty()) {
       down.computeIfAbsent(product, name -> new TreeMap<>()).put(service, leftOut);

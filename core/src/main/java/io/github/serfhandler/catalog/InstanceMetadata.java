@@ -22,12 +22,14 @@ import java.util.TreeMap;
  * @param weights its share of the load as its application has registered it; {@link Weights#NONE}
  *     if only the tags of its node have one
  * @param isWarning whether a check warns, so that it works and needs attention
+ * @param listing its IDs and checks; only in the record of its node
  */
 public record InstanceMetadata(
     ServiceMetadata labels,
     SortedMap<String, TaggedAddress> taggedAddresses,
     Weights weights,
-    boolean isWarning) {
+    boolean isWarning,
+    Listing listing) {
   /** Nothing beyond place and state. */
   public static final InstanceMetadata NONE = new InstanceMetadata(ServiceMetadata.NONE);
 
@@ -61,6 +63,22 @@ public record InstanceMetadata(
             : Collections.unmodifiableSortedMap(new TreeMap<>(taggedAddresses));
   }
 
+  /** Creates one without a listing. */
+  public InstanceMetadata(
+      ServiceMetadata labels,
+      SortedMap<String, TaggedAddress> taggedAddresses,
+      Weights weights,
+      boolean isWarning) {
+    this(labels, taggedAddresses, weights, isWarning, Listing.NONE);
+  }
+
+  /** Returns the same with another listing. */
+  public InstanceMetadata with(Listing other) {
+    return listing.equals(other)
+        ? this
+        : new InstanceMetadata(labels, taggedAddresses, weights, isWarning, other);
+  }
+
   /** Creates one with tags and metadata only. */
   public InstanceMetadata(ServiceMetadata labels) {
     this(labels, Collections.emptySortedMap(), Weights.NONE, /* isWarning= */ false);
@@ -68,14 +86,14 @@ public record InstanceMetadata(
 
   /** Returns the same with or without a check that warns. */
   public InstanceMetadata withWarning(boolean warns) {
-    return new InstanceMetadata(labels, taggedAddresses, weights, warns);
+    return new InstanceMetadata(labels, taggedAddresses, weights, warns, listing);
   }
 
   /** Returns the same with other shares of the load. */
   public InstanceMetadata with(Weights others) {
     return weights.equals(others)
         ? this
-        : new InstanceMetadata(labels, taggedAddresses, others, isWarning);
+        : new InstanceMetadata(labels, taggedAddresses, others, isWarning, listing);
   }
 
   /** Returns whether its application has registered its share of the load. */
@@ -83,9 +101,9 @@ public record InstanceMetadata(
     return !weights.equals(Weights.NONE);
   }
 
-  /** Returns whether there is nothing beyond place and state. */
+  /** Returns whether there is nothing beyond place, state and listing. */
   public boolean isEmpty() {
-    return equals(NONE);
+    return labels.isEmpty() && taggedAddresses.isEmpty() && !hasWeights() && !isWarning;
   }
 
   /** Returns the content that {@link #of} reads, without empty members. */
@@ -119,6 +137,7 @@ public record InstanceMetadata(
               .put("warning", weights.warning())
               .build());
     }
+    listing.addTo(content);
     return isWarning ? content.put("warning", true).build() : content.build();
   }
 
@@ -144,7 +163,8 @@ public record InstanceMetadata(
         passing < 0
             ? Weights.NONE
             : new Weights(passing, number(weights, "warning", MAX_WEIGHT, 0)),
-        content.member("warning").equals(Optional.of(JsonValue.of(true))));
+        content.member("warning").equals(Optional.of(JsonValue.of(true))),
+        Listing.of(content));
   }
 
   private static JsonObject object(JsonObject content, String name) {

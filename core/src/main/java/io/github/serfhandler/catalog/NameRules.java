@@ -1,8 +1,13 @@
 package io.github.serfhandler.catalog;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.util.Sha256;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * The rule for the names of products, services and keys: 1 to 63 of {@code A-Z a-z 0-9 . _ -},
@@ -18,7 +23,34 @@ public final class NameRules {
       "not a legal name: 1 to 63 of A-Z a-z 0-9 . _ -, first a letter or digit, no two dots in a"
           + " row";
 
+  private static final int HASH_BYTES = 5;
+  private static final int MAX_START = 40;
+
   private NameRules() {}
+
+  /**
+   * Returns the legal name that stands for any name: itself if it is legal, otherwise its letters
+   * and digits with a hash, as {@code my-app-cccdfa68ad} for {@code My App}. Upper case does not
+   * matter then.
+   */
+  public static String legalFor(String name) {
+    if (isLegal(name)) {
+      return name;
+    }
+    String lower = name.toLowerCase(Locale.ROOT);
+    StringBuilder legal = new StringBuilder();
+    for (int i = 0; i < lower.length() && legal.length() < MAX_START; i++) {
+      if (isLetterOrDigit(lower.charAt(i))) {
+        legal.append(lower.charAt(i));
+      } else if (i > 0 && isLetterOrDigit(lower.charAt(i - 1))) {
+        legal.append('-');
+      }
+    }
+    if (!legal.isEmpty() && legal.charAt(legal.length() - 1) != '-') {
+      legal.append('-');
+    }
+    return legal + HexFormat.of().formatHex(Sha256.of(lower.getBytes(UTF_8)), 0, HASH_BYTES);
+  }
 
   /** Returns whether a name is legal. */
   public static boolean isLegal(String name) {

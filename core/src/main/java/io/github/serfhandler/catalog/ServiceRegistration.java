@@ -84,10 +84,17 @@ public record ServiceRegistration(
     return metadata.hasWeights() ? metadata.weights() : new Weights(weight, weight);
   }
 
-  /** Returns the same with what its application has registered. */
+  /** Returns the same with what its application has registered; a listing that it has stays. */
   public ServiceRegistration with(InstanceMetadata registered) {
+    InstanceMetadata next =
+        metadata.listing().equals(Listing.NONE) ? registered : registered.with(metadata.listing());
     return new ServiceRegistration(
-        product, service, port, weight, check, addr, down, starting, registered, reason);
+        product, service, port, weight, check, addr, down, starting, next, reason);
+  }
+
+  /** Returns whether somebody has taken it out of use with Consul's maintenance mode. */
+  public boolean isInMaintenance() {
+    return down && metadata.listing().isInMaintenance();
   }
 
   /** Returns the same with why it is down or warns. */

@@ -10,6 +10,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -56,6 +57,8 @@ final class DnsZone {
   private static final Name SERVICE = Name.fromConstantString("service");
 
   private static final Pattern HOST_NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]*");
+
+  private static final Pattern HEX = Pattern.compile("[0-9A-Fa-f]{8}|[0-9A-Fa-f]{32}");
 
   /** A record without its name, as it is sent. Immutable. */
   static final class Data {
@@ -108,6 +111,7 @@ final class DnsZone {
     }
     this.withoutTag = soa(domain, Math.min(ttl, NEGATIVE_TTL));
     addBranch("node");
+    addBranch("addr");
     List<Node> nodes = new ArrayList<>(snapshot.nodes());
     nodes.sort(Comparator.comparing(node -> node.status() != MemberStatus.ALIVE)); // Alive first.
     nodes.forEach(this::addNode);
@@ -124,6 +128,7 @@ final class DnsZone {
                   found.add(service, entries(snapshot, product + "/" + service, instances)));
       for (String datacenter : List.of(product, product + ".dc")) {
         addBranch("node." + datacenter);
+        addBranch("addr." + datacenter);
         addServices("service." + datacenter, found);
       }
       if (product.equals(first)) {
@@ -153,6 +158,12 @@ final class DnsZone {
       return node == null ? null : records.get(node);
     }
     String start = text(name, count);
+    if (count == 1
+        && name.getLabelString(1).equalsIgnoreCase("addr")
+        && HEX.matcher(start).matches()
+        && services.containsKey(joined(SERVICE, new Name(name, 2)))) {
+      return List.of(new Data(address(name, nodeTtl, fromHex(start))));
+    }
     ServiceNames direct = services.get(end);
     if (direct != null) {
       List<Data> found = direct.find(start);
@@ -166,6 +177,14 @@ final class DnsZone {
       return found.isEmpty() && start.indexOf('.') >= 0 ? null : found;
     }
     return null;
+  }
+
+  private static InetAddress fromHex(String digits) {
+    try {
+      return InetAddress.getByAddress(HexFormat.of().parseHex(digits));
+    } catch (UnknownHostException e) {
+      throw new IllegalArgumentException(e);
+    }
   }
 
   /** Returns the first labels of a name, as services and tags are written. */
@@ -257,6 +276,7 @@ final class DnsZone {
     Map<Record, Data> servers = new HashMap<>(); // Two nodes can share a virtual address.
     List<ServiceNames.Entry> entries = new ArrayList<>(instances.size());
     for (Instance instance : instances) {
+      addReverse(snapshot, instance);
       InstanceMetadata metadata = instance.source().metadata();
       int weight = factor * instance.source().weights().now(metadata);
       Name target = instance.port() == 0 ? null : target(snapshot, instance);
@@ -286,11 +306,20 @@ final class DnsZone {
     if (name != null && instance.addr().equals(nodeAddr) && isUnique(name)) {
       return name;
     }
-    Name own = name(HexFormat.of().formatHex(instance.addr().getAddress()) + ".addr");
-    if (own != null && !records.containsKey(own)) {
-      addAddress(own, instance.addr());
+    return name(HexFormat.of().formatHex(instance.addr().getAddress()) + ".addr");
+  }
+
+  /** Names the service of an address that no node has. */
+  private void addReverse(Snapshot snapshot, Instance instance) {
+    ServiceRegistration source = instance.source();
+    if (source.addr() != null) {
+      Name reverse = ReverseMap.fromAddress(instance.addr());
+      boolean isFirst = source.product().equals(snapshot.defaultProduct().orElse(""));
+      Name service = name(source.service() + ".service" + (isFirst ? "" : "." + source.product()));
+      if (service != null && !records.containsKey(reverse)) {
+        add(reverse, new PTRRecord(reverse, DClass.IN, nodeTtl, service));
+      }
     }
-    return own;
   }
 
   private boolean isUnique(Name name) {

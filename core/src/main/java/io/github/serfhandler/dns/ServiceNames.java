@@ -1,5 +1,6 @@
 package io.github.serfhandler.dns;
 
+import io.github.serfhandler.catalog.NameRules;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -104,7 +105,8 @@ final class ServiceNames {
       found = find(lower.substring(dot + 1), lower.substring(0, dot));
       dot = lower.indexOf('.', dot + 1);
     }
-    return found.isEmpty() ? findByProtocol(lower) : found;
+    found = found.isEmpty() ? findByProtocol(lower) : found;
+    return found.isEmpty() ? records.getOrDefault(NameRules.legalFor(lower), List.of()) : found;
   }
 
   /** Returns the records of a name in the form of RFC 2782; empty if it has none. */

@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * A check of a service. Immutable.
@@ -72,7 +73,12 @@ public record CheckSpec(
     /** Waits for reports of the service itself. */
     TTL,
     /** Follows the checks of another service of this node. */
-    ALIAS
+    ALIAS;
+
+    /** Returns its name in the answers of the HTTP API. */
+    public String type() {
+      return name().toLowerCase(Locale.ROOT);
+    }
   }
 
   /**

@@ -88,7 +88,8 @@ final class CheckStates {
     ServiceChecks checks =
         new ServiceChecks(
             same == null ? since(service.id(), HealthStatus.PASSING) : same.added,
-            old == null ? null : old.checks);
+            old == null ? null : old.checks,
+            /* isDamped= */ service.configured());
     boolean works = same != null && same.worst().compareTo(HealthStatus.WARNING) <= 0;
     List<String> ids = service.checks().stream().map(CheckSpec::id).toList();
     for (CheckSpec spec : service.checks()) {
@@ -98,13 +99,40 @@ final class CheckStates {
             same != null
                 && known == null
                 && same.all().stream().allMatch(check -> ids.contains(check.spec.id()));
-        known = create(spec, service.id(), isRestored);
-        known.isAdded = works;
-        known.isNew = isNew;
+        CheckTracker next = create(spec, service.id(), isRestored);
+        next.isAdded = works;
+        next.isNew = isNew;
+        if (next.isReport()
+            && next.status() == HealthStatus.PENDING
+            && !isRestored
+            && !service.configured()
+            && !service.isNode()
+            && (known != null || !works)) {
+          begin(next, known);
+        }
+        known = next;
       }
       checks.add(known);
     }
     return checks;
+  }
+
+  /**
+   * Gives a ttl check its first status, as Consul does: that of the one with the same ID which it
+   * replaces, otherwise critical until the first report. One that is added to what works has no
+   * status.
+   */
+  private void begin(CheckTracker check, @Nullable CheckTracker old) {
+    CheckState before = old == null || !old.isReport() ? null : old.state();
+    if (before == null || before.status() != HealthStatus.PENDING) {
+      check.isUnreported = before == null || (old != null && old.isUnreported);
+      check.adopt(
+          before == null
+              ? CheckResult.of(HealthStatus.CRITICAL, "")
+              : CheckResult.of(before.status(), before.output()),
+          before == null ? clock.instant() : before.since(),
+          nanoTime.getAsLong());
+    }
   }
 
   private CheckTracker create(CheckSpec spec, String serviceId, boolean isRestored) {
@@ -189,12 +217,15 @@ final class CheckStates {
       return false;
     } else if (!check.isReport()) {
       throw new IllegalArgumentException(
-          "the check " + SafeText.quote(checkId) + " has no TTL; it takes no reports");
+          "CheckID %s does not have associated TTL, so it takes no reports"
+              .formatted(SafeText.quote(checkId)));
     }
     long now = nanoTime.getAsLong();
     check.takeReport(by, result.status(), now);
     check.due = now + check.spec.period().toNanos();
-    return record(check, result, service);
+    boolean isFirst = check.isUnreported;
+    check.isUnreported = false;
+    return record(check, result, service) || isFirst;
   }
 
   /** Services can report from now on, so that they have the full time for it. */

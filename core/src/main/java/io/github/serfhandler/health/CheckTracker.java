@@ -54,6 +54,9 @@ final class CheckTracker {
   /** Whether its service was there before without it, so that the tags say nothing about it. */
   boolean isNew;
 
+  /** Whether it fails only as its application, which has just registered, has not reported yet. */
+  boolean isUnreported;
+
   /** When the last run began. */
   private long startedAt;
 

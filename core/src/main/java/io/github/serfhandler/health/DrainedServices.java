@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -111,12 +112,23 @@ record DrainedServices(Map<String, Drain> drains) {
    * @param products those of the node; an entry without a product is about the first one
    */
   Optional<Drain> of(ServiceRegistration service, Owner owner, List<String> products) {
+    return of(service, owner, products, (entry, drain) -> true);
+  }
+
+  /** Returns the drain of a service, of those that a filter selects by their entries. */
+  Optional<Drain> of(
+      ServiceRegistration service,
+      Owner owner,
+      List<String> products,
+      BiPredicate<String, Drain> filter) {
     if (drains.isEmpty()) {
       return Optional.empty(); // Nearly always, and faster.
     }
     return entriesOf(service, products).stream()
         .sorted()
-        .flatMap(entry -> Stream.ofNullable(drains.get(entry)))
+        .flatMap(
+            entry ->
+                Stream.ofNullable(drains.get(entry)).filter(drain -> filter.test(entry, drain)))
         .filter(drain -> drain.owner.mayChange(owner))
         .reduce(
             (one, other) ->

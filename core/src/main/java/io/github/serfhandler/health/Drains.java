@@ -1,5 +1,6 @@
 package io.github.serfhandler.health;
 
+import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
@@ -114,6 +115,45 @@ final class Drains {
 
   private Optional<Drain> of(ServiceRegistration service, Owner owner) {
     return drained.of(service, owner, registrations.products());
+  }
+
+  /**
+   * Returns whether a client of the HTTP API has drained a service: Consul's maintenance mode.
+   *
+   * @param owner of the service
+   */
+  boolean isInMaintenance(ServiceRegistration service, Owner owner) {
+    if (drained.entries().isEmpty()) {
+      return false; // Nearly always, and faster.
+    }
+    return (owner.equals(Owner.ANYBODY) && drained.entries().contains(LocalServices.APPLICATIONS))
+        || drained
+            .of(
+                service,
+                owner,
+                registrations.products(),
+                (entry, drain) -> !drain.owner().equals(Owner.OPERATOR))
+            .isPresent();
+  }
+
+  /** Returns the check that stands for a drain of a service itself, and not of its node. */
+  Optional<Listing.Check> check(Registration service) {
+    return drained
+        .of(
+            service.inCatalog(),
+            service.owner(),
+            registrations.products(),
+            (entry, drain) -> !entry.equals(LocalServices.ALL))
+        .map(drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.toString()));
+  }
+
+  /** Returns the check that stands for a drain of the node. */
+  Optional<Listing.Check> nodeCheck(boolean withApplications) {
+    Map<String, Drain> all = drained.drains();
+    return Optional.ofNullable(
+            all.getOrDefault(
+                LocalServices.ALL, withApplications ? all.get(LocalServices.APPLICATIONS) : null))
+        .map(drain -> Listing.Check.ofNodeMaintenance(drain.reason(), drain.toString()));
   }
 
   /** Returns the IDs of the services that are out of use by hand. */

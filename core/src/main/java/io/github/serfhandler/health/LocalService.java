@@ -79,19 +79,15 @@ public record LocalService(
           "no client can connect to the address " + Addresses.text(addr) + " of " + name);
     }
     if (checks.size() > MAX_CHECKS) {
-      throw new IllegalArgumentException(name + " has more than " + MAX_CHECKS + " checks");
-    }
-    for (CheckSpec check : checks) {
-      if (check.kind() == CheckSpec.Kind.ALIAS
-          && (isNode(id) || id.equals(check.target().get(0)))) {
-        throw new IllegalArgumentException(
-            "a check with AliasService belongs to another service than the one that it follows;"
-                + " name that one in ServiceID");
-      }
+      throw new IllegalArgumentException(
+          name
+              + " has more than "
+              + MAX_CHECKS
+              + " checks; remove some, or register with ?replace-existing-checks");
     }
     if (tags.size() > MAX_ENTRIES || meta.size() > MAX_ENTRIES) {
       throw new IllegalArgumentException(
-          name + " has more than " + MAX_ENTRIES + " tags or metadata entries");
+          name + " has more than " + MAX_ENTRIES + " tags or metadata entries; remove some");
     }
     for (String tag : tags) {
       requireShort(name, tag);
@@ -223,7 +219,41 @@ public record LocalService(
   /** Returns the same service at another address; null for the node's. */
   LocalService at(@Nullable InetAddress address) {
     return new LocalService(
-        id, product, name, port, address, tags, meta, checks, configured, details);
+        id,
+        product,
+        name,
+        port,
+        address,
+        tags,
+        meta,
+        checks,
+        configured,
+        details.withUnresolved(false));
+  }
+
+  /** Returns the same service while its host name has no address. */
+  public LocalService unresolved() {
+    return new LocalService(
+        id,
+        product,
+        name,
+        port,
+        null,
+        tags,
+        meta,
+        checks,
+        configured,
+        details.withUnresolved(true));
+  }
+
+  /** Returns its name as its application has sent it; any visible characters. */
+  public String registeredName() {
+    return details.name().isEmpty() ? name : details.name();
+  }
+
+  /** Returns whether the settings describe it, so that nobody has chosen its ID. */
+  boolean hasDerivedId() {
+    return configured && !id.equals(name) && id.equals(toString());
   }
 
   /** Returns what other nodes know about it, beyond its place and state. */

@@ -2,12 +2,12 @@ package io.github.serfhandler.health;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.health.DrainedServices.Drain;
 import io.github.serfhandler.record.NodeRecords;
 import io.github.serfhandler.record.RecordExchange;
 import io.github.serfhandler.util.Addresses;
@@ -308,8 +308,16 @@ public final class LocalServices {
     makeSpace(service, by);
     Optional<Registration> old = tags.announced(service.id());
     boolean isUnverified = !by.isTrusted() && ownProducts().isEmpty();
+    String place = registrations.resolved(service).toString();
+    // What the tags still say of a service that has deregistered is no state of a new one.
+    boolean isLeftOver =
+        tags.own().services().contains(place)
+            && registrations.all().stream().noneMatch(one -> one.place().equals(place));
     Registration added = registrations.register(service, by, isUnverified);
-    adopt(added);
+    added.followsEnded = isLeftOver;
+    if (!isLeftOver) {
+      adopt(added);
+    }
     if (tags.isShadowed(added) && !service.checks().isEmpty()) {
       LOG.log(
           Level.WARNING,
@@ -343,7 +351,7 @@ public final class LocalServices {
     Registration old = registrations.find(id);
     if (old == null
         || !old.service.details().address().equals(host)
-        || Objects.equals(old.service.addr(), address)) {
+        || (!old.isUnresolved() && Objects.equals(old.service.addr(), address))) {
       return;
     }
     LocalService service = old.service.at(address);
@@ -351,7 +359,11 @@ public final class LocalServices {
       return;
     }
     Registration moved = registrations.move(old, service);
-    LOG.log(Level.INFO, "%s moves to %s, as its host name does".formatted(old, moved));
+    LOG.log(
+        Level.INFO,
+        old.isUnresolved()
+            ? "%s has the address of its host name now".formatted(moved)
+            : "%s moves to %s, as its host name does".formatted(old, moved));
     drains.move(old.place(), moved);
     changed();
   }
@@ -705,17 +717,14 @@ public final class LocalServices {
     return drains.now().entries().contains(ALL);
   }
 
-  /** Returns the reason that was given for the drain of a service; empty if there is none. */
-  public synchronized String drainReason(LocalService service) {
-    Registration found = registrations.find(service.id());
-    return found == null ? "" : drains.of(found).map(Drain::reason).orElse("");
+  /** Returns the check that stands for a drain of a service itself, and not of its node. */
+  public synchronized Optional<Listing.Check> maintenance(LocalService service) {
+    return Optional.ofNullable(registrations.find(service.id())).flatMap(drains::check);
   }
 
-  /** Returns the reason that was given for the drain of the whole node; empty if there is none. */
-  public synchronized String nodeReason() {
-    Map<String, Drain> all = drains.now().drains();
-    Drain drain = all.getOrDefault(ALL, all.get(APPLICATIONS));
-    return drain == null ? "" : drain.reason();
+  /** Returns the check that stands for a drain of the node, or of all its applications. */
+  public synchronized Optional<Listing.Check> nodeMaintenance() {
+    return drains.nodeCheck(/* withApplications= */ true);
   }
 
   /** Brings all services back, however they were drained. */
@@ -752,7 +761,7 @@ public final class LocalServices {
    */
   @GuardedBy("this")
   private void adopt(Registration one) {
-    if (!hasRebooted && !one.service.isNode()) {
+    if (!hasRebooted && !one.service.isNode() && !one.isUnresolved()) {
       report().announcedState(one).ifPresent(state -> registrations.checks.adopt(one, state));
     }
   }
@@ -763,6 +772,9 @@ public final class LocalServices {
     Map<Registration, TagPlan.State> states = new LinkedHashMap<>();
     Predicate<Registration> isShadowed = tags.shadowed();
     for (Registration one : registrations.counted()) {
+      if (one.isUnresolved()) {
+        continue;
+      }
       TagPlan.State state = one.checks.stateForTags(report.isOut(one), report.now());
       states.put(
           one,

@@ -385,7 +385,7 @@ public final class MetadataPublisher implements FollowListener, AutoCloseable {
       }
       Service name = new Service(product, service.name());
       ids.put(service.id(), name);
-      if (guests.contains(service.id())) {
+      if (guests.contains(service.id()) || service.details().isUnresolved()) {
         continue;
       }
       Registered instances =

@@ -35,6 +35,9 @@ final class Registration {
 
   private @Nullable InetAddress metadataAt;
 
+  /** Whether the tags still named an earlier service at its place when it registered. */
+  boolean followsEnded;
+
   /** When the tags name a new service at the latest; null before that is planned. */
   @Nullable Long announcedFrom;
 
@@ -106,6 +109,11 @@ final class Registration {
 
   Owner owner() {
     return entry.owner();
+  }
+
+  /** Returns whether its host name has no address yet, so that it is at no place. */
+  boolean isUnresolved() {
+    return service.details().isUnresolved();
   }
 
   boolean isWithoutToken() {

@@ -2,6 +2,7 @@ package io.github.serfhandler.health;
 
 import io.github.serfhandler.catalog.InstanceMetadata.TaggedAddress;
 import io.github.serfhandler.catalog.InstanceMetadata.Weights;
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.health.CheckSpec.Kind;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
@@ -44,7 +45,6 @@ public final class RegistrationBody {
           "OSService",
           "Ports",
           "Proxy",
-          "SocketPath",
           "TCPUseTLS",
           "UDP");
 
@@ -82,7 +82,7 @@ public final class RegistrationBody {
     }
     for (String name : UNSUPPORTED) {
       if (isSet(name)) {
-        throw new IllegalArgumentException(name + " is not supported");
+        throw new IllegalArgumentException(name + " is not supported: " + remedy(name));
       }
     }
     if (isSet("AliasNode")) {
@@ -92,12 +92,21 @@ public final class RegistrationBody {
     }
   }
 
+  private static String remedy(String unsupported) {
+    return switch (unsupported) {
+      case "Connect", "Kind", "Proxy" -> "serf-handler has no service mesh; leave it out";
+      case "Ports" -> "register a service for each port";
+      default -> "use a check with HTTP, TCP, GRPC or TTL";
+    };
+  }
+
   /** Reads the body of a request. */
   public static RegistrationBody of(byte[] json) {
     try {
       return new RegistrationBody(JsonValue.parse(json).asObject());
     } catch (JsonException e) {
-      throw new IllegalArgumentException("the body is not a JSON object: " + e.getMessage());
+      throw new IllegalArgumentException(
+          "Request decode failed: the body is not a JSON object: " + e.getMessage());
     }
   }
 
@@ -183,9 +192,10 @@ public final class RegistrationBody {
     if (name.isEmpty()) {
       throw new IllegalArgumentException(
           members.get("service") instanceof JsonObject
-              ? "Name is missing; send only what is inside \"service\""
-              : "Name is missing");
+              ? "Missing service name: Name is missing; send only what is inside \"service\""
+              : "Missing service name: Name is missing");
     }
+    LocalService.requireText("the name of the service", name, 1);
     if (LocalService.isNode(id)) {
       throw new IllegalArgumentException(
           "the ID " + id + " stands for the node; choose another one");
@@ -194,10 +204,10 @@ public final class RegistrationBody {
       return new LocalService(
           id,
           product,
-          name,
+          NameRules.legalFor(name),
           number("Port"),
           address,
-          list("Tags").stream().map(JsonValue::asText).toList(),
+          list("Tags").stream().map(tag -> tag.isNull() ? "" : tag.asText()).toList(),
           meta(),
           checks("service:" + id, "Service '" + name + "' check"),
           /* configured= */ false,
@@ -228,11 +238,15 @@ public final class RegistrationBody {
         || passing > Addresses.MAX_PORT
         || warning < 0
         || warning > Addresses.MAX_PORT) {
-      throw new IllegalArgumentException("Weights are from 0 to 65535");
+      throw new IllegalArgumentException("Invalid Weights: they are from 0 to 65535");
     }
     JsonObject.Builder unused = JsonObject.builder();
     if (isSet("EnableTagOverride")) {
       unused.put("EnableTagOverride", get("EnableTagOverride", JsonValue::asBoolean, false));
+    }
+    if (isSet("SocketPath")) {
+      LocalService.requireText("SocketPath", text("SocketPath"), 1);
+      unused.put("SocketPath", text("SocketPath"));
     }
     if (isSet("Locality")) {
       unused.put("Locality", part("Locality").texts("Region", "Zone"));
@@ -243,7 +257,9 @@ public final class RegistrationBody {
         weights.isSet("Passing") && !(passing == 1 && warning == 1)
             ? new Weights(passing, warning)
             : Weights.NONE,
-        unused.build());
+        unused.build(),
+        NameRules.isLegal(text("Name")) ? "" : text("Name"),
+        /* isUnresolved= */ false);
   }
 
   private int port() {
@@ -313,7 +329,7 @@ public final class RegistrationBody {
     }
     if (kinds.size() != 1) {
       throw new IllegalArgumentException(
-          "a check needs one of HTTP, TCP, GRPC, TTL and AliasService");
+          "Invalid check: a check needs one of HTTP, TCP, GRPC, TTL and AliasService");
     }
     Map.Entry<Kind, List<String>> kind = kinds.entrySet().iterator().next();
     Duration interval = ttl.isZero() ? duration("Interval") : ttl;
@@ -321,7 +337,8 @@ public final class RegistrationBody {
       interval = CheckSpec.DEFAULT_INTERVAL; // It follows at once.
     }
     if (interval.isZero()) {
-      throw new IllegalArgumentException("a check with " + kind.getKey() + " needs an Interval");
+      throw new IllegalArgumentException(
+          "Invalid check: a check with " + kind.getKey() + " needs an Interval");
     }
     Duration timeout = duration("Timeout");
     String id = text("CheckID").isEmpty() ? text("ID") : text("CheckID");
@@ -332,8 +349,12 @@ public final class RegistrationBody {
         kind.getValue(),
         interval,
         timeout.isZero() ? DEFAULT_TIMEOUT : timeout,
-        isSet("SuccessBeforePassing") ? number("SuccessBeforePassing") : CheckSpec.DEFAULT_RISE,
-        isSet("FailuresBeforeCritical") ? number("FailuresBeforeCritical") : CheckSpec.DEFAULT_FALL,
+        number("SuccessBeforePassing") > 0
+            ? number("SuccessBeforePassing")
+            : CheckSpec.DEFAULT_RISE,
+        number("FailuresBeforeCritical") > 0
+            ? number("FailuresBeforeCritical")
+            : CheckSpec.DEFAULT_FALL,
         duration("DeregisterCriticalServiceAfter"),
         isSet("Status") ? status() : HealthStatus.PENDING,
         options());
@@ -393,6 +414,7 @@ public final class RegistrationBody {
         return status;
       }
     }
-    throw new IllegalArgumentException("Status is one of passing, warning, critical");
+    throw new IllegalArgumentException(
+        "Invalid check status: Status is one of passing, warning, critical");
   }
 }

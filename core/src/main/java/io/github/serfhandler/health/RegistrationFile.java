@@ -26,6 +26,7 @@ final class RegistrationFile {
   private static final String WITHOUT_TOKEN = "WithoutToken";
   private static final String USER = "User";
   private static final String UNVERIFIED = "Unverified";
+  private static final String UNRESOLVED = "Unresolved";
 
   /** The checks that follow other services. Earlier versions reject a registration with them. */
   private static final String ALIASES = "Aliases";
@@ -77,7 +78,8 @@ final class RegistrationFile {
               .checks("", ""));
       service = service.with(checks);
     }
-    return new Entry(service, owner, place.isSet(UNVERIFIED));
+    return new Entry(
+        place.isSet(UNRESOLVED) ? service.unresolved() : service, owner, place.isSet(UNVERIFIED));
   }
 
   private static JsonObject json(Entry one) {
@@ -94,6 +96,9 @@ final class RegistrationFile {
             .with(USER, JsonValue.of(one.owner().user()));
     if (one.isUnverified()) {
       entry = entry.with(UNVERIFIED, JsonValue.of(true));
+    }
+    if (service.details().isUnresolved()) {
+      entry = entry.with(UNRESOLVED, JsonValue.of(true));
     }
     if (!aliases.isEmpty()) {
       entry = entry.with(ALIASES, checks(aliases));
@@ -118,6 +123,7 @@ final class RegistrationFile {
                 "Tags",
                 JsonArray.ofTexts(
                     service.tags().stream().filter(tag -> tag.length() <= MAX_ENTRY).toList()))
+            .with("Name", JsonValue.of(service.name()))
             .with("Meta", meta.build())
             .with("Checks", JsonArray.of(others.stream().map(RegistrationFile::earlier).toList()));
     return read(known).equals(one) ? known : known.with(ALL, all);

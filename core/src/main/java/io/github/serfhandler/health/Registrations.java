@@ -226,7 +226,9 @@ final class Registrations {
             .map(Registration::place)
             .collect(Collectors.toSet());
     return all().stream()
-        .filter(one -> one.service.configured() || !configured.contains(one.place()))
+        .filter(
+            one ->
+                one.service.configured() || one.isUnresolved() || !configured.contains(one.place()))
         .toList();
   }
 
@@ -237,7 +239,7 @@ final class Registrations {
    */
   Set<Registration> guests() {
     Map<String, Owner> hosts = new HashMap<>();
-    List<Registration> all = all();
+    List<Registration> all = all().stream().filter(one -> !one.isUnresolved()).toList();
     for (Registration one : all) {
       hosts.merge(one.place(), one.owner(), (first, next) -> next.mayChange(first) ? next : first);
     }
@@ -249,7 +251,11 @@ final class Registrations {
   /** Returns the service of the settings that replaces one, or else that one itself. */
   Registration counting(Registration one) {
     return services.values().stream()
-        .filter(other -> other.service.configured() && other.place().equals(one.place()))
+        .filter(
+            other ->
+                other.service.configured()
+                    && !one.isUnresolved()
+                    && other.place().equals(one.place()))
         .findFirst()
         .orElse(one);
   }
@@ -463,6 +469,7 @@ final class Registrations {
           !other.service.configured()
               && !other.service.isNode()
               && other.place().equals(place)
+              && unresolvedHost(other.service).equals(unresolvedHost(service))
               && isUdp(other.service) == isUdp(service)
               && (service.port() > 0
                   || service.checks().stream()
@@ -472,6 +479,10 @@ final class Registrations {
       }
     }
     return replaced;
+  }
+
+  private static String unresolvedHost(LocalService service) {
+    return service.details().isUnresolved() ? service.details().address() : "";
   }
 
   private static boolean isUdp(LocalService service) {

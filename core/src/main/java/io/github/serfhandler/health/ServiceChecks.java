@@ -24,6 +24,7 @@ final class ServiceChecks {
 
   private final Map<String, CheckTracker> checks = new LinkedHashMap<>();
   private final FlapDamper damper;
+  private final boolean isDamped;
 
   /** When its last drain ended; null if it has worked since. */
   private @Nullable Long drainEnd;
@@ -35,8 +36,11 @@ final class ServiceChecks {
    * Creates it without checks.
    *
    * @param old the state of the service that it replaces; null if there is none
+   * @param isDamped whether it returns late if it fails again and again. Applications that register
+   *     expect to be back at once, as with Consul
    */
-  ServiceChecks(Instant added, @Nullable ServiceChecks old) {
+  ServiceChecks(Instant added, @Nullable ServiceChecks old, boolean isDamped) {
+    this.isDamped = isDamped;
     this.added = added;
     this.damper = old == null ? new FlapDamper() : old.damper;
     this.drainEnd = old == null ? null : old.drainEnd;
@@ -98,6 +102,11 @@ final class ServiceChecks {
         .forEach(check -> check.restart(now));
   }
 
+  /** Returns whether its application has registered a ttl check, and not reported for it yet. */
+  boolean isUnreported() {
+    return checks.values().stream().anyMatch(check -> check.isUnreported);
+  }
+
   /** Returns whether the service was drained and has not worked since. */
   boolean isAwaited() {
     return drainEnd != null && checks.values().stream().anyMatch(CheckTracker::isStarting);
@@ -139,7 +148,7 @@ final class ServiceChecks {
     }
     if (isRestarting) {
       isRestarting = isOut || fails;
-    } else {
+    } else if (isDamped) {
       isOut = damper.update(fails, now) && !fails;
     }
     return isOut ? TagPlan.State.OUT : fails ? TagPlan.State.FAILED : TagPlan.State.WORKS;

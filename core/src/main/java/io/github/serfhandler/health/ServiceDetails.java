@@ -14,12 +14,17 @@ import java.util.TreeMap;
  * @param taggedAddresses other places where it can be reached, by the name of a network
  * @param weights {@link Weights#NONE} if none were sent
  * @param unused members of the registration that change nothing, for clients that compare them
+ * @param name its name as it was sent, if that is no legal one; otherwise empty
+ * @param isUnresolved whether {@code address} is a host name that has never had an address. Until
+ *     it has, other nodes do not see the service
  */
 public record ServiceDetails(
     String address,
     SortedMap<String, TaggedAddress> taggedAddresses,
     Weights weights,
-    JsonObject unused) {
+    JsonObject unused,
+    String name,
+    boolean isUnresolved) {
   /** Nothing of all this. */
   public static final ServiceDetails NONE =
       new ServiceDetails("", Collections.emptySortedMap(), Weights.NONE, JsonObject.EMPTY);
@@ -28,8 +33,21 @@ public record ServiceDetails(
     taggedAddresses = Collections.unmodifiableSortedMap(new TreeMap<>(taggedAddresses));
   }
 
+  /** Creates those of a service with a legal name and a known address. */
+  public ServiceDetails(
+      String address,
+      SortedMap<String, TaggedAddress> taggedAddresses,
+      Weights weights,
+      JsonObject unused) {
+    this(address, taggedAddresses, weights, unused, "", /* isUnresolved= */ false);
+  }
+
+  ServiceDetails withUnresolved(boolean hasNoAddress) {
+    return new ServiceDetails(address, taggedAddresses, weights, unused, name, hasNoAddress);
+  }
+
   /** Returns the same with other tagged addresses. */
   ServiceDetails with(SortedMap<String, TaggedAddress> addresses) {
-    return new ServiceDetails(address, addresses, weights, unused);
+    return new ServiceDetails(address, addresses, weights, unused, name, isUnresolved);
   }
 }

@@ -26,7 +26,7 @@ public final class ServiceJson {
     JsonObject.Builder json =
         JsonObject.builder()
             .put("ID", service.id())
-            .put("Name", service.name())
+            .put("Name", service.registeredName())
             .put("Port", service.port())
             .put("Address", details.address().isEmpty() ? own : details.address())
             .put("Tags", JsonArray.ofTexts(service.tags()))

@@ -1,12 +1,15 @@
 package io.github.serfhandler.health;
 
 import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.health.DrainedServices.Drain;
+import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.record.RecordExchange;
 import io.github.serfhandler.record.RecordedService;
 import io.github.serfhandler.record.RecordedService.State;
+import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,7 +142,11 @@ record StateReport(
         since = check.since();
       }
     }
-    if (status != HealthStatus.CRITICAL && service.product().isEmpty()) {
+    if (registered.isUnresolved()) {
+      reason = "not announced: cannot resolve " + service.details().address();
+    } else if (reason.isEmpty() && checks.isUnreported()) {
+      reason = "no report yet";
+    } else if (status != HealthStatus.CRITICAL && service.product().isEmpty()) {
       reason = "not announced: this node has no product";
     } else if (status != HealthStatus.CRITICAL && missing.contains(service.toString())) {
       reason = "not announced: no space is left in the tags of this node";
@@ -228,6 +236,7 @@ record StateReport(
         new LinkedHashMap<>(); // Several can be at a place.
     Set<Registration> guests = registrations.guests();
     InetAddress address = exchange.address();
+    Predicate<Registration> isShadowed = tags.shadowed();
     states.forEach(
         (service, state) -> {
           if (guests.contains(service) && service.service.port() > 0) {
@@ -260,7 +269,9 @@ record StateReport(
           }
           ServiceRegistration found = inTags.get(worst.place());
           boolean isPending = states.get(worst) == TagPlan.State.PENDING;
-          boolean isDown = isPending ? found != null && found.down() : isDown(states, worst);
+          boolean isNew = worst.checks.isUnreported() || (isPending && worst.followsEnded);
+          boolean isDown =
+              isPending ? isNew || (found != null && found.down()) : isDown(states, worst);
           InstanceMetadata metadata =
               all.stream()
                   .filter(one -> !guests.contains(one) && registrations.mayDescribe(one))
@@ -268,9 +279,19 @@ record StateReport(
                   .reduce(MetadataPublisher::both)
                   .orElse(InstanceMetadata.NONE);
           boolean hasNotWorked = found == null || found.starting();
-          boolean isStarting = exchange.isStarting(place) && hasNotWorked;
+          boolean isStarting = (exchange.isStarting(place) && hasNotWorked) || isNew;
+          List<Registration> listed =
+              all.stream().filter(one -> !guests.contains(one) && !isShadowed.test(one)).toList();
+          Owner owner = listed.contains(worst) ? worst.owner() : Owner.OPERATOR;
+          Listing listing =
+              new Listing(
+                  listed.stream()
+                      .filter(one -> !one.service.hasDerivedId())
+                      .map(this::entry)
+                      .toList(),
+                  isDown && drains.isInMaintenance(worst.inCatalog(), owner));
           RecordedService service =
-              recorded(state(worst), isDown, isStarting, found != null, metadata);
+              recorded(state(worst), isDown, isStarting, found != null, metadata.with(listing));
           services.put(
               place, worst.isWithoutToken() ? service.of("user " + worst.owner().user()) : service);
         });
@@ -289,8 +310,51 @@ record StateReport(
         isDrained
             ? State.DRAINED
             : !service.down() ? State.WORKS : service.starting() ? State.STARTING : State.FAILS;
+    Listing listing = new Listing(List.of(), drains.isInMaintenance(service, Owner.OPERATOR));
     return new RecordedService(
-        state, true, state.isDown() ? downReason(service) : "", 0, InstanceMetadata.NONE);
+        state,
+        true,
+        state.isDown() ? downReason(service) : "",
+        0,
+        InstanceMetadata.NONE.with(listing));
+  }
+
+  /**
+   * Returns a service with all checks that count for it, as the catalog of other nodes lists it.
+   */
+  private Listing.Entry entry(Registration one) {
+    List<Listing.Check> checks = new ArrayList<>();
+    drains.nodeCheck(/* withApplications= */ one.isOpen()).ifPresent(checks::add);
+    for (Registration node : nodes) {
+      if (node.owner().mayChange(one.owner())) {
+        node.checks.states().forEach(check -> checks.add(listed(check, /* isOfNode= */ true)));
+      }
+    }
+    drains.check(one).ifPresent(checks::add);
+    one.checks.states().forEach(check -> checks.add(listed(check, /* isOfNode= */ false)));
+    ServiceDetails details = one.service.details();
+    return new Listing.Entry(
+        one.id(),
+        details.name(),
+        Addresses.parse(details.address()) != null,
+        checks,
+        registrations.mayDescribe(one) ? details.unused() : JsonObject.EMPTY);
+  }
+
+  private static Listing.Check listed(CheckState state, boolean isOfNode) {
+    CheckSpec check = state.check();
+    HealthStatus status =
+        state.status() == HealthStatus.PENDING ? HealthStatus.CRITICAL : state.status();
+    return new Listing.Check(
+        check.id(),
+        check.name(),
+        check.kind().type(),
+        status.word(),
+        SafeText.shorten(check.options().notes(), Listing.MAX_NOTE),
+        status == HealthStatus.PASSING
+            ? ""
+            : SafeText.shorten(state.publicOutput(), Listing.MAX_NOTE),
+        isOfNode);
   }
 
   private static RecordedService recorded(

@@ -71,7 +71,7 @@ class CatalogDataTest {
         new CatalogData(new Snapshot("c", catalog, view, Map.of()), DownReasons.NONE, false);
     assertThat(shown.datacenter("shop").instances("web"))
         .extracting(ServiceEntry::note)
-        .contains("connection refused", "alive");
+        .contains("connection refused", "Agent alive and reachable");
     assertThat(shown.withoutReason()).containsExactly("b");
   }
 

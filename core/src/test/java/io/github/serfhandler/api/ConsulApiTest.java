@@ -13,9 +13,14 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.InstanceMetadata.TaggedAddress;
 import io.github.serfhandler.catalog.InstanceMetadata.Weights;
+import io.github.serfhandler.catalog.Listing;
+import io.github.serfhandler.catalog.Listing.Check;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
@@ -365,7 +370,7 @@ class ConsulApiTest {
       assertThat(json("/v1/" + path + "?node-meta=env:prod").asArray().size()).isEqualTo(1);
     }
     assertThat(json("/v1/health/state/any?node-meta=env:prod").asArray().size()).isEqualTo(3);
-    assertThat(get("/v1/catalog/nodes?node-meta=env").statusCode()).isEqualTo(400);
+    assertThat(get("/v1/catalog/nodes?node-meta=env").body()).isEqualTo("[]");
     assertThat(texts(json("/v1/agent/members?filter=Tags.env%3D%3Dprod"), "Name"))
         .containsExactly("test1");
     JsonValue services = json("/v1/catalog/node/test1?filter=Port%3D%3D5432").required("Services");
@@ -394,7 +399,9 @@ class ConsulApiTest {
                 """
                 {"ID":"test1:web:8080","Service":"web","Tags":["v1"],"Address":"10.0.0.1",
                  "Port":8080,"Meta":{"x":"1"},"Weights":{"Passing":10,"Warning":2},
-                 "TaggedAddresses":{"wan":{"Address":"web.example.org","Port":443}}}\
+                 "TaggedAddresses":{"wan":{"Address":"web.example.org","Port":443}},
+                 "Proxy":{"MeshGateway":{},"Expose":{}},"Connect":{},"EnableTagOverride":false,
+                 "CreateIndex":0,"ModifyIndex":0}\
                 """));
     assertThat(texts(first.required("Checks"), "Status")).containsExactly("passing", "warning");
     for (String query : List.of("passing", "filter=v1+not+in+Service.Tags", "passing&tag=")) {
@@ -404,6 +411,142 @@ class ConsulApiTest {
       assertThat(json("/v1/catalog/service/web?filter=Service" + filter).asArray().size())
           .isEqualTo(1);
     }
+  }
+
+  private static Listing.Entry entry(String id, String name, Check... checks) {
+    return new Listing.Entry(id, name, false, List.of(checks), JsonObject.EMPTY);
+  }
+
+  private static Check ttl(String id, String status) {
+    return new Check(id, "", "ttl", status, "", "", false);
+  }
+
+  /** Shows nodes whose first services have these listings, and waits for it. */
+  private void showListed(List<Member> members, Listing... listings) throws Exception {
+    Catalog tags = Catalog.of(members);
+    List<Node> nodes = new ArrayList<>();
+    for (int i = 0; i < listings.length; i++) {
+      List<ServiceRegistration> all = new ArrayList<>(tags.nodes().get(i).services());
+      all.set(0, all.get(0).with(InstanceMetadata.NONE.with(listings[i])));
+      nodes.add(tags.nodes().get(i).withRecorded(all));
+    }
+    Catalog catalog = tags.with(nodes);
+    String before = get("/v1/health/state/any").body();
+    api.show(
+        new Snapshot(
+            "test1",
+            catalog,
+            catalog.view(ProductSubscription.of(List.of("shop"), List.of())),
+            Map.of()));
+    await().until(() -> !get("/v1/health/state/any").body().equals(before));
+  }
+
+  private static Listing listing(Listing.Entry... entries) {
+    return new Listing(List.of(entries), false);
+  }
+
+  @Test
+  void listsIdsNamesAndChecksAsTheyWereRegistered() throws Exception {
+    String legal = NameRules.legalFor("my app");
+    List<Member> members =
+        List.of(
+            member("test1", "10.0.0.1", ALIVE, "svc=shop/" + legal + ":80"),
+            member("test2", "10.0.0.2", ALIVE, "svc=shop/web:80"));
+    Check disk = new Check("disk", "", "ttl", "passing", "", "", true);
+    showListed(
+        members,
+        listing(entry("a", "my app", disk, ttl("beat", "warning"))),
+        listing(entry("b", "my app")));
+    assertThat(json("/v1/catalog/services").asObject().members()).containsOnlyKeys("my app", "web");
+    assertThat(texts(json("/v1/catalog/service/My%20App"), "ServiceID")).containsExactly("a");
+    assertThat(texts(json("/v1/catalog/service/" + legal), "ServiceName"))
+        .containsExactly("my app");
+    assertThat(texts(json("/v1/health/node/test1"), "CheckID"))
+        .containsExactly("serfHealth", "disk", "beat");
+    assertThat(get("/v1/health/service/my%20app?passing").body()).isEqualTo("[]");
+    assertThat(get("/v1/health/checks/web").body()).isEqualTo("[]");
+    // fabio ignores a service without a check.
+    assertThat(texts(json("/v1/health/state/passing"), "CheckID")).contains("service:b");
+    for (String filter :
+        List.of(
+            "Datacenter==shop",
+            "Node.Datacenter!=blog",
+            "ServiceWeights.Passing==1",
+            "Service.EnableTagOverride==false")) {
+      assertThat(json("/v1/health/service/web?filter=" + filter).asArray().size()).isEqualTo(1);
+    }
+
+    String path = "/v1/catalog/service/my%20app";
+    CompletableFuture<HttpResponse<String>> waiting =
+        client.sendAsync(
+            request(path + "?wait=10m&index=" + index(get(path))), BodyHandlers.ofString());
+    await().until(() -> server.waiting() == 1);
+    showListed(members, listing(entry("c", "my app")));
+    await().until(waiting::isDone);
+    assertThat(waiting.get().body()).contains("\"ServiceID\":\"c\"");
+  }
+
+  @Test
+  void listsEachWorkerWithoutAPortAndHidesNoOtherInstance() throws Exception {
+    showListed(
+        List.of(member("test1", "10.0.0.1", ALIVE, "svc=shop/job,shop/db:1")),
+        listing(
+            entry("a", "", ttl("a", "critical")), entry("test1:db:1", "", ttl("b", "passing"))));
+    assertThat(json("/v1/catalog/node/test1").required("Services").asObject().size()).isEqualTo(3);
+    assertThat(json("/v1/health/service/job?passing").asArray().size()).isEqualTo(1);
+  }
+
+  @Test
+  void keepsAllInstancesInUseIfTheyFailButNotInMaintenance() throws Exception {
+    List<Member> members =
+        List.of(
+            member("test1", "10.0.0.1", ALIVE, "svc=shop/web:80", "down=shop/web"),
+            member("test2", "10.0.0.2", ALIVE, "svc=shop/web:80", "down=shop/web"));
+    Listing fails = listing(entry("web", "", ttl("beat", "critical")));
+    showListed(members, fails, fails);
+    assertThat(texts(json("/v1/health/checks/web"), "Status"))
+        .containsExactly("passing", "passing");
+    assertThat(json("/v1/health/service/web?passing").asArray().size()).isEqualTo(2);
+    Listing meant =
+        new Listing(List.of(entry("web", "", Check.ofMaintenance("web", "", ""))), true);
+    showListed(members, meant, meant);
+    assertThat(texts(json("/v1/health/checks/web"), "Status"))
+        .containsExactly("critical", "critical");
+    assertThat(get("/v1/health/service/web?passing").body()).isEqualTo("[]");
+  }
+
+  @Test
+  void answersAsConsulWhereANameIsMissingOrUnknown() throws Exception {
+    show(snapshot(TEST1));
+    assertThat(get("/v1/catalog/node-services/none").body())
+        .isEqualTo("{\"Node\":null,\"Services\":null}");
+    for (String path :
+        List.of(
+            "catalog/service/",
+            "catalog/node/",
+            "health/service/",
+            "health/checks/",
+            "health/node/",
+            "health/state/")) {
+      assertThat(get("/v1/" + path).statusCode()).isEqualTo(400);
+      assertThat(get("/v1/" + path).body()).startsWith("Missing ");
+    }
+  }
+
+  @Test
+  void saysWithoutTheTokenThatItRuns() throws Exception {
+    show(snapshot(TEST1));
+    server.close();
+    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    server =
+        new HttpServer(
+            new HttpServer.Options(anyPort, Optional.of("secret"), 100), new RecordingLog());
+    api.addTo(server);
+    server.start();
+    for (String path : List.of("status/leader", "status/peers", "catalog/datacenters")) {
+      assertThat(get("/v1/" + path).statusCode()).isEqualTo(200);
+    }
+    assertThat(get("/v1/catalog/nodes").statusCode()).isEqualTo(403);
   }
 
   @Test
@@ -463,15 +606,21 @@ class ConsulApiTest {
                 """
                 {"Node":{"ID":"8ad8757b-aa85-34dc-936c-1e07507f4a98","Node":"test3",
                   "Address":"10.0.0.3","Datacenter":"shop",
-                  "TaggedAddresses":{"lan":"10.0.0.3","wan":"10.0.0.3"},"Meta":{}},
+                  "TaggedAddresses":{"lan":"10.0.0.3","wan":"10.0.0.3",
+                 "lan_ipv4":"10.0.0.3","wan_ipv4":"10.0.0.3"},
+                 "Meta":{},"CreateIndex":0,"ModifyIndex":0},
                  "Service":{"ID":"test3:web:8080","Service":"web","Tags":[],"Address":"10.0.0.3",
-                  "Port":8080,"Meta":{},"Weights":{"Passing":100,"Warning":100}},
-                 "Checks":[{"Node":"test3","CheckID":"serfHealth","Name":"Serf member",
+                  "Port":8080,"Meta":{},"Weights":{"Passing":1,"Warning":1},
+                 "Proxy":{"MeshGateway":{},"Expose":{}},"Connect":{},"EnableTagOverride":false,
+                 "CreateIndex":0,"ModifyIndex":0},
+                 "Checks":[{"Node":"test3","CheckID":"serfHealth","Name":"Serf Health Status",
                    "Status":"critical","Notes":"","Output":"failed",
-                   "ServiceID":"","ServiceName":"","ServiceTags":[]},
+                   "ServiceID":"","ServiceName":"","ServiceTags":[],
+                 "Type":"","Definition":{},"CreateIndex":0,"ModifyIndex":0},
                   {"Node":"test3","CheckID":"service:test3:web:8080","Name":"Service",
                    "Status":"critical","Notes":"","Output":"failed",
-                   "ServiceID":"test3:web:8080","ServiceName":"web","ServiceTags":[]}]}\
+                   "ServiceID":"test3:web:8080","ServiceName":"web","ServiceTags":[],
+                 "Type":"","Definition":{},"CreateIndex":0,"ModifyIndex":0}]}\
                 """));
     for (String passing : List.of("passing", "passing=1", "passing=true")) {
       assertThat(json("/v1/health/service/web?" + passing).asArray().size()).isEqualTo(2);
@@ -504,7 +653,9 @@ class ConsulApiTest {
     assertThat(texts(json("/v1/health/checks/web"), "Status"))
         .containsExactly("passing", "critical");
     assertThat(texts(json("/v1/health/checks/web"), "Output"))
-        .containsExactly("alive", "out of service: a check on its node fails, or it is drained");
+        .containsExactly(
+            "Agent alive and reachable",
+            "out of service: a check on its node fails, or it is drained");
     assertThat(texts(json("/v1/health/state/critical"), "CheckID"))
         .containsExactly("service:test2:web:8080");
     assertThat(json("/v1/health/service/web?passing").asArray().size()).isEqualTo(1);

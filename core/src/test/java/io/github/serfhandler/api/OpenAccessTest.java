@@ -104,7 +104,7 @@ class OpenAccessTest {
     services.register(service("unknown", 82), Owner.ANYBODY);
     assertThat(services.report("service:web", HealthStatus.PASSING, "", WEB)).isTrue();
     assertThat(services.checks().stream().map(CheckState::status))
-        .containsExactly(HealthStatus.PASSING, HealthStatus.PENDING, HealthStatus.PENDING);
+        .containsExactly(HealthStatus.PASSING, HealthStatus.CRITICAL, HealthStatus.CRITICAL);
   }
 
   @Test

@@ -30,6 +30,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -80,7 +81,7 @@ class RegistrationApiTest {
               Path.of("/none"),
               Path.of("/dev/null"),
               () -> List.of(new NodeAddresses.Local("eth0", ADDRESS, 0))),
-          host -> InetAddress.getByName(names.getOrDefault(host, host)),
+          this::resolve,
           log);
   private Optional<String> token = Optional.empty();
   private HttpServer server;
@@ -91,6 +92,15 @@ class RegistrationApiTest {
     server = new HttpServer(new HttpServer.Options(anyPort, token, 65_536), new RecordingLog());
     api.addTo(server);
     server.start();
+  }
+
+  private InetAddress resolve(String host) throws UnknownHostException {
+    InetAddress found =
+        Addresses.parse(names.getOrDefault(host, host.equals("localhost") ? "127.0.0.1" : host));
+    if (found == null) {
+      throw new UnknownHostException(host);
+    }
+    return found;
   }
 
   @AfterEach
@@ -268,7 +278,7 @@ class RegistrationApiTest {
                  "ServiceName":"web","ServiceTags":[],"Type":"ttl","Interval":"30s",
                  "Timeout":"10s","Definition":{"TTL":"30s","Interval":"30s","Timeout":"10s",
                  "SuccessBeforePassing":2,"FailuresBeforeWarning":0,"FailuresBeforeCritical":3,
-                 "DeregisterCriticalServiceAfter":"0s"}}\
+                 "DeregisterCriticalServiceAfter":"0s"},"CreateIndex":0,"ModifyIndex":0}\
                 """));
     put("check/warn/service:a/b%20c", "");
     assertThat(status()).isEqualTo("warning");
@@ -293,7 +303,7 @@ class RegistrationApiTest {
     get("service/" + id);
     put("check/register", "{'Name':'up','TTL':'9s','ServiceID':'" + id + "'}");
     assertThat(send("PUT", "/v1/agent/check/register", "{'TTL':'9s','ServiceID':'db'}").body())
-        .contains("unknown service ID \"db\", which is a name; use the ID \"c\"");
+        .contains("Unknown service ID \"db\".", "Use the ID \"c\"");
     put("service/maintenance/" + id + "?enable=true", "");
     assertThat(send("GET", "/v1/agent/health/service/id/" + id, "").statusCode()).isNotEqualTo(404);
     put("service/deregister/" + id, "");
@@ -397,7 +407,8 @@ class RegistrationApiTest {
     assertHealth("id/b", 429, "warning");
     assertHealth("name/WEB", 429, "warning");
     put("service/maintenance/a?enable=true&reason=deploy", "");
-    assertHealth("id/a", 503, "critical");
+    assertHealth("id/a", 503, "maintenance");
+    assertHealth("name/web", 503, "maintenance");
     assertThat(get("checks").required("_service_maintenance:a").required("Notes").asText())
         .isEqualTo("deploy");
     put("service/maintenance/a?enable=false", "");
@@ -408,6 +419,74 @@ class RegistrationApiTest {
     assertHealth("id/a", 200, "passing");
     assertHealth("id/none", 404, "critical");
     assertHealth("name/none", 404, "critical");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"True, False", "1, 0", "t, F"})
+  void takesMaintenanceInAllSpellingsOfGo(String yes, String no) throws Exception {
+    put("service/register", "{'Name':'web','Port':80}");
+    for (String path : List.of("service/maintenance/web", "maintenance")) {
+      put(path + "?enable=" + yes, "");
+      assertHealth("id/web", 503, "maintenance");
+      put(path + "?enable=" + no, "");
+      assertHealth("id/web", 200, "passing");
+    }
+  }
+
+  @Test
+  void showsTheMaintenanceOfAServiceBesideThatOfItsNode() throws Exception {
+    demandToken();
+    put("service/register", "{'Name':'web','Port':80}");
+    put("maintenance?enable=true", "");
+    assertThat(get("checks").asObject().members()).containsOnlyKeys("_node_maintenance");
+    put("service/maintenance/web?enable=true", "");
+    assertThat(get("checks").asObject().members())
+        .containsOnlyKeys("_node_maintenance", "_service_maintenance:web");
+  }
+
+  @Test
+  void showsAnyNameAsItWasSentAndAnnouncesALegalOne() throws Exception {
+    put("service/register", "{'Name':'../My App: ä','ID':'a','Port':80}");
+    assertThat(only().name()).matches("my-app-[0-9a-f]{10}");
+    assertThat(get("service/a").required("Service").asText()).isEqualTo("../My App: ä");
+    assertHealth("name/" + only().name(), 200, "passing");
+    put("service/register", "{'Name':'my app','ID':'b','Port':80}");
+    assertHealth("name/My%20App", 200, "passing");
+    assertThat(services.services()).hasSize(2);
+  }
+
+  @Test
+  void repeatsAnAddressAmongTheTaggedOnes() throws Exception {
+    put(
+        "service/register",
+        "{'Name':'web','Port':80,'Address':'10.9.0.1','TaggedAddresses':{'wan_ipv4':{'Address':'192.0.2.1','Port':1}}}");
+    put(
+        "service/register",
+        "{'Name':'db','Port':81,'EnableTagOverride':true,'Weights':{'Passing':5}}");
+    for (String filter :
+        List.of(
+            "TaggedAddresses.lan_ipv4.Port==80",
+            "TaggedAddresses.wan_ipv4.Port==1",
+            "Weights.Passing==1",
+            "EnableTagOverride==false")) {
+      assertThat(get("services?filter=" + filter).asObject().members()).containsOnlyKeys("web");
+    }
+  }
+
+  @Test
+  void registersAHostNameThatCannotBeResolvedYet() throws Exception {
+    put("service/register", "{'Name':'db','ID':'here','Port':80}");
+    put("service/register", "{'Name':'db','ID':'late','Port':80,'Address':'late.example'}");
+    assertThat(services.services())
+        .extracting(ServiceState::reason)
+        .last()
+        .isEqualTo("not announced: cannot resolve late.example");
+    assertThat(services.services()).hasSize(2);
+    names.put("late.example", "10.9.0.1");
+    put("service/register", "{'Name':'db','ID':'late','Port':80,'Address':'late.example'}");
+    names.clear();
+    put("service/register", "{'Name':'db','ID':'late','Port':80,'Address':'late.example'}");
+    assertThat(services.service("late").orElseThrow().service().addr()).isEqualTo(ADDRESS);
   }
 
   private void assertHealth(String path, int status, String word) throws Exception {
@@ -453,7 +532,7 @@ class RegistrationApiTest {
     services.configure(
         List.of(LocalService.configured("", "web", 80, null, List.of(), Map.of(), List.of())));
     assertThat(send("PUT", "/v1/agent/service/maintenance/web?enable=true", "").body())
-        .contains("use the ID \"web:80\"");
+        .contains("Use the ID \"web:80\"");
     put("service/register", "{'ID':'web-1','Name':'web','Port':80}");
     assertThat(get("service/web-1").asObject().required("Port").asLong()).isEqualTo(80);
     put("service/maintenance/web-1?enable=true", "");
@@ -553,7 +632,13 @@ class RegistrationApiTest {
         "service/register | {} | 400 | Name is missing",
         "service/register | {'service': {'name': 'web'}} | 400 | only what is inside \"service\"",
         "service/register | {'Name': 'a', 'Ports': [{'Port': 80}]} | 400 | Ports is not supported",
-        "service/register | {'Name':'../x'} | 400 | not a legal name",
+        "service/register | {'Name':'a\\tb','ID':'a'} | 400 | visible characters",
+        "service/register | {'Name':'a','SocketPath':'/run/a.sock','Tags':[null]} | 200 | ",
+        "service/register | {'Name':'a','Check':{'TTL':'1s','SuccessBeforePassing':-1}} | 200 | ",
+        "service/deregister/ | | 400 | Missing service ID",
+        "check/pass/ | | 400 | Missing check ID",
+        "maintenance?enable=yes | | 400 | true or false",
+        "check/fail/none | | 404 | CheckID \"none\" does not have associated TTL",
         "service/register | {'Name':'web','ID':'a\\nb'} | 400 | visible characters",
         "service/register | {'Name':5} | 400 | Name: ",
         "service/register | {'Name':'web','Port':99999999999} | 400 | port",
@@ -576,14 +661,14 @@ class RegistrationApiTest {
         "service/register | {'Name':'web','Check':{'TTL':'10ms'}} | 200 | ",
         "service/register | {'Name':'web','Check':{}} | 200 | ",
         "service/register | {'Name':'web','Checks':[{}]} | 400 | one of HTTP, TCP, GRPC, TTL and",
-        "service/deregister/none | | 404 | unknown service ID",
-        "service/deregister/test2:web:80 | | 404 | send the request to test2",
-        "service/maintenance/none?enable=true | | 404 | unknown service ID",
+        "service/deregister/none | | 404 | Unknown service ID \"none\". Ensure",
+        "service/deregister/test2:web:80 | | 404 | Send the request to test2",
+        "service/maintenance/none?enable=true | | 404 | Unknown service ID \"none\". Ensure",
         "service/maintenance/none | | 400 | enable=true",
-        "check/pass/none | | 404 | unknown check ID",
+        "check/pass/none | | 404 | Unknown check ID \"none\". Ensure",
         "check/update/none | {'Status':'fine'} | 400 | passing, warning, critical",
         "check/register | {'Name':'a','TTL':'10s'} | 200 | ",
-        "check/register | {'Name':'a','TTL':'10s','ServiceID':'none'} | 400 | unknown service",
+        "check/register | {'Name':'a','TTL':'10s','ServiceID':'none'} | 400 | does not exist",
         "service/register?replace-existing-checks=maybe | {'Name':'web'} | 400 | true or false",
         "service/register | {'Name':'web','ID':'_node'} | 400 | stands for the node",
         "service/register | {'Name':'web','Weights':{'Passing':-1}} | 400 | from 0 to 65535",

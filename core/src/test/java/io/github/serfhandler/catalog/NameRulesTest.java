@@ -3,6 +3,7 @@ package io.github.serfhandler.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.CharRange;
@@ -82,5 +83,21 @@ class NameRulesTest {
     assertThat(NameRules.names("shop crm, web :\tdb shop"))
         .containsExactly("shop", "crm", "web", "db");
     assertThat(NameRules.parts("load balancer:web")).containsExactly("load balancer", "web");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "a b", "../..", "-a", "ä", "a,b:1", "$(x);\n", "İ"})
+  void anyNameHasALegalOneOfItsOwn(String name) {
+    for (String one : List.of(name, name + "x".repeat(100), (name + "x ").repeat(100))) {
+      assertThat(NameRules.isLegal(NameRules.legalFor(one))).isTrue();
+      assertThat(NameRules.legalFor(one)).isNotEqualTo(NameRules.legalFor(one + " "));
+    }
+  }
+
+  /** All nodes, and all versions, have to find the same. */
+  @Test
+  void theLegalNameStays() {
+    assertThat(NameRules.legalFor("Web_1")).isEqualTo("Web_1");
+    assertThat(NameRules.legalFor("My App")).isEqualTo("my-app-cccdfa68ad");
   }
 }

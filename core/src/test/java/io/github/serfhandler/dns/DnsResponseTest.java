@@ -146,6 +146,8 @@ class DnsResponseTest {
     "web.service.blog.serf,                SRV,  1 25600 90 test3.node.serf.",
     "db.service.shop.serf,                 SRV,  1 25600 5432 0a090001.addr.serf.",
     "0a090001.addr.serf,                   A,    10.9.0.1",
+    "0a090002.addr.shop.serf,              A,    10.9.0.2",
+    "1.0.9.10.in-addr.arpa,                PTR,  db.service.serf.",
     "odd.service.shop.serf,                SRV,  1 25600 1 0a000005.addr.serf.",
     "test1.node.serf,                      A,    10.0.0.1",
     "other.example.org.node.serf,          A,    10.0.0.4",

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.files.FileStore;
@@ -307,7 +308,7 @@ class LocalServicesTest {
     services.register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
     services.addCheck("web-8080", ttl("early", TTL, Duration.ZERO), Owner.TRUSTED);
     assertThat(services.report("ttl", PASSING, "")).isTrue();
-    assertThat(plan(EMPTY)).doesNotContainKey("svc");
+    assertThat(plan(EMPTY)).containsKey("starting");
     assertThat(services.report("early", PASSING, "")).isTrue();
     services.addCheck("web-8080", ttl("late", TTL, Duration.ZERO), Owner.TRUSTED);
     services.register(web(8081));
@@ -421,10 +422,11 @@ class LocalServicesTest {
     first.drain("shop/web:80", "disk\nswap");
     LocalServices second = open(folder);
     assertThat(second.services().get(0).reason()).endsWith("Z: disk swap");
-    assertThat(second.drainReason(web(80))).isEqualTo("disk swap");
+    assertThat(second.maintenance(web(80)).map(Listing.Check::notes).orElse(""))
+        .isEqualTo("disk swap");
     second.undrain("shop/web:80");
     second.drain("shop/web:80");
-    assertThat(open(folder).drainReason(web(80))).isEmpty();
+    assertThat(open(folder).maintenance(web(80)).map(Listing.Check::notes).orElse("")).isEmpty();
   }
 
   @Test
@@ -588,7 +590,8 @@ class LocalServicesTest {
     assertThat(services.report("ttl", PASSING, "back")).isTrue();
     assertThat(only().status()).isEqualTo(PASSING);
     services.register(web(8081, http(1)));
-    assertThatThrownBy(() -> services.report("http1", PASSING, "")).hasMessageContaining("no TTL");
+    assertThatThrownBy(() -> services.report("http1", PASSING, ""))
+        .hasMessageContaining("does not have associated TTL");
   }
 
   /** As of a virtual machine that moves to another host, with all its programs. */
@@ -762,7 +765,8 @@ class LocalServicesTest {
     assertThat(node.next(drained).all())
         .containsEntry("svc", "shop/web:90,shop/web:81")
         .containsEntry("down", "shop/web:81");
-    assertThat(node.drainReason(configured(81))).isEqualTo("disk");
+    assertThat(node.maintenance(configured(81)).map(Listing.Check::notes).orElse(""))
+        .isEqualTo("disk");
   }
 
   /** A sidecar registers beside its service, and must not get requests while that fails. */
@@ -831,8 +835,19 @@ class LocalServicesTest {
     assertThat(services.start()).isEmpty();
     assertThat(services.start()).isEmpty();
     assertThat(services.services()).extracting(ServiceState::status).containsOnly(PASSING);
-    assertThatThrownBy(() -> body("{\"Name\": \"a\", \"Check\": {\"AliasService\": \"a\"}}"))
-        .hasMessageContaining("another service than the one that it follows");
+  }
+
+  /** Consul's manual shows an alias as a check of the node. */
+  @Test
+  void theNodeCanFollowAService() {
+    services.register(web(80, ttl("ttl", TTL, Duration.ZERO)));
+    services.register(web(81));
+    services.addCheck("", Services.check("alias", CheckSpec.Kind.ALIAS, "web-80"), Owner.TRUSTED);
+    for (HealthStatus status : List.of(CRITICAL, PASSING)) {
+      assertThat(services.report("ttl", status, "")).isTrue();
+      assertThat(services.start()).isEmpty();
+      assertThat(services.services()).extracting(ServiceState::status).containsOnly(status);
+    }
   }
 
   /** Else a local user could bring back what the operator has drained. */
@@ -965,8 +980,88 @@ class LocalServicesTest {
   }
 
   @Test
-  void delaysTheReturnOfAServiceThatFlaps() {
-    services.register(web(8080, ttl("ttl", Duration.ofHours(1), Duration.ZERO)));
+  void aRegisteredServiceReturnsAtOnceHoweverOftenItFails() {
+    services.register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    for (int i = 0; i < 3; i++) {
+      assertThat(services.report("ttl", CRITICAL, "")).isTrue();
+      assertThat(plan(EMPTY)).containsKey("down");
+      assertThat(services.report("ttl", PASSING, "")).isTrue();
+      assertThat(plan(EMPTY)).doesNotContainKey("down");
+    }
+  }
+
+  @Test
+  void aServiceThatRegistersAgainAfterItsEndHasNotStarted(@TempDir Path folder) {
+    try (ToldServices told = new ToldServices(services, folder)) {
+      for (CheckSpec check : List.of(ttl("ttl", TTL, Duration.ZERO), http(1))) {
+        services.register(web(80));
+        ServiceTags announced = services.next(EMPTY);
+        assertThat(services.deregister("web-80")).isTrue();
+        services.register(web(80, check));
+        boolean unused = services.hasNews();
+        assertThat(told.all()).singleElement().matches(ServiceRegistration::starting);
+        assertThat(services.next(announced).inUse()).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void aTtlCheckThatRegistersAgainKeepsItsStatus() {
+    services.register(web(80, ttl("ttl", TTL, Duration.ZERO)));
+    assertThat(only().reason()).isEqualTo("no report yet");
+    assertThat(services.report("ttl", HealthStatus.WARNING, "slow")).isTrue();
+    services.register(web(80, ttl("ttl", Duration.ofHours(2), Duration.ZERO)));
+    assertThat(only().reason()).isEqualTo("slow");
+  }
+
+  @Test
+  void othersKnowIdNameAndChecksButOnlyALegalNameIsInTheTags(@TempDir Path folder) {
+    LocalServices first = open(folder);
+    first.register(
+        body(
+            "{'Name':'a;b `c`/ä','ID':'x y','Port':80,'Check':{'TTL':'9s','Status':'passing'}}"
+                .replace('\'', '"')));
+    LocalServices node = open(folder);
+    assertThat(node.report("service:x y", HealthStatus.WARNING, "slow")).isTrue();
+    try (ToldServices told = new ToldServices(node, folder)) {
+      assertThat(node.next(EMPTY).all().get("svc")).matches("shop/a-b-c-[0-9a-f]{10}:80");
+      Listing.Entry entry = told.all().get(0).metadata().listing().entries().get(0);
+      assertThat(List.of(entry.id(), entry.name())).containsExactly("x y", "a;b `c`/ä");
+      assertThat(entry.checks()).extracting(Listing.Check::output).containsExactly("slow");
+    }
+  }
+
+  @Test
+  void onlyTheMaintenanceOfTheApiCountsForTheLastInstances(@TempDir Path folder) {
+    try (ToldServices told = new ToldServices(services, folder)) {
+      ServiceTags present = EMPTY.with("svc", "shop/db:1");
+      services.register(web(80));
+      for (Owner by : List.of(Owner.OPERATOR, Owner.TRUSTED)) {
+        services.drain(LocalServices.ALL, "", by);
+        present = services.next(present);
+        assertThat(told.all())
+            .hasSize(2)
+            .allMatch(one -> one.down() && one.isInMaintenance() == by.equals(Owner.TRUSTED));
+        services.undrain(LocalServices.ALL);
+      }
+    }
+  }
+
+  @Test
+  void announcesAServiceWhenItsHostNameHasAnAddress(@TempDir Path folder) {
+    open(folder)
+        .register(body("{\"Name\":\"db\",\"Port\":1,\"Address\":\"db.example\"}").unresolved());
+    LocalServices node = open(folder);
+    assertThat(node.next(EMPTY).all()).doesNotContainKey("svc");
+    node.move("db", "db.example", null, moved -> true);
+    assertThat(node.next(EMPTY).all()).containsEntry("svc", "shop/db:1");
+  }
+
+  @Test
+  void delaysTheReturnOfAServiceOfTheSettingsThatFlaps() {
+    services.configure(
+        List.of(
+            service("web", "shop", 8080, true, ttl("ttl", Duration.ofHours(1), Duration.ZERO))));
     List<Long> delays = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
       assertThat(services.report("ttl", CRITICAL, "")).isTrue();
@@ -1214,7 +1309,8 @@ class LocalServicesTest {
     assertThat(second.services()).hasSize(2);
     ServiceState drained =
         second.services().stream().filter(ServiceState::drained).findFirst().orElseThrow();
-    assertThat(second.drainReason(drained.service())).isEqualTo("new disk");
+    assertThat(second.maintenance(drained.service()).map(Listing.Check::notes).orElse(""))
+        .isEqualTo("new disk");
     first.undrain("shop/web:8080"); // An empty file still brings services back.
     second.refresh();
     assertThat(second.services()).noneMatch(ServiceState::drained);

@@ -93,7 +93,7 @@ class SurfaceTest {
         files
             .filter(file -> file.toString().endsWith(".java"))
             .forEach(
-                file -> addMatches(file, "route\\(\\s*(\"[A-Z]+\",\\s*\"/[^\"]*\")", "route "));
+                file -> addMatches(file, "[rR]oute\\(\\s*(\"[A-Z]+\",\\s*\"/[^\"]*\")", "route "));
       }
     }
     SurfaceList.assertKept(Set.of("route"), today);
