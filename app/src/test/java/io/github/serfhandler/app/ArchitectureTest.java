@@ -85,6 +85,8 @@ class ArchitectureTest {
                       "files",
                       "http",
                       "rollout")),
+              Map.entry(
+                  "run", List.of("client", "catalog", "config", "exec", "files", "json", "render")),
               Map.entry("converge", List.of("catalog", "json", "config")),
               Map.entry(
                   "rollout",

@@ -133,6 +133,17 @@ public final class ConfigRenderer implements Renderer {
     }
   }
 
+  /**
+   * Returns the variables that a {@code .env} file of a content would have, without quotes.
+   *
+   * @throws RenderException if two values would have the same name
+   */
+  public static Map<String, String> variables(Key key, JsonObject content) {
+    return new ConfigRenderer(
+            PublishedConfig.none(), key.product(), key.name(), Format.ENV, "variables")
+        .flat(content);
+  }
+
   private RenderException failure(String reason) {
     return new RenderException("cannot write " + file + ": " + reason);
   }

@@ -27,7 +27,7 @@ public record VisibleFile(
    *
    * @throws io.github.serfhandler.files.StoreException if it exists and cannot be read
    */
-  static VisibleFile read(FileStore store, Path file, Key key) {
+  public static VisibleFile read(FileStore store, Path file, Key key) {
     // Never opens anything else: opening a pipe waits for its other end.
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
       return Files.exists(file, LinkOption.NOFOLLOW_LINKS)

@@ -59,6 +59,8 @@ public final class ManagedFiles implements AutoCloseable {
 
   private volatile boolean finishing;
 
+  private volatile KeyReaders readers = KeyReaders.NONE;
+
   /** Whether {@link #prepare} has given a new snapshot. */
   private volatile boolean prepared;
 
@@ -236,6 +238,17 @@ public final class ManagedFiles implements AutoCloseable {
    */
   public void takesTurns(String key, boolean takes) {
     groups.takesTurns(key, takes);
+    readers.takesTurns(key, takes);
+  }
+
+  /** Sets the other programs whose restarts count as effects of a change. */
+  public void readers(KeyReaders others) {
+    readers = others;
+  }
+
+  /** Returns the other programs that follow a key, {@code PRODUCT/KEY}. */
+  public List<String> readers(String key) {
+    return readers.names(key);
   }
 
   /**
@@ -291,9 +304,9 @@ public final class ManagedFiles implements AutoCloseable {
         .toList();
   }
 
-  /** Returns whether a file may show a key, {@code PRODUCT/KEY}. */
+  /** Returns whether a file may show a key, {@code PRODUCT/KEY}, or a program follows it. */
   public boolean shows(String key) {
-    return workers.stream().anyMatch(worker -> worker.group.shows(key));
+    return workers.stream().anyMatch(worker -> worker.group.shows(key)) || !readers(key).isEmpty();
   }
 
   /**
@@ -309,7 +322,7 @@ public final class ManagedFiles implements AutoCloseable {
         return reason;
       }
     }
-    return "";
+    return readers.pending(key, /* onlyFailures= */ true);
   }
 
   /**
@@ -319,7 +332,8 @@ public final class ManagedFiles implements AutoCloseable {
    * @param key as {@code PRODUCT/KEY}
    */
   public boolean isStuck(String key) {
-    return workers.stream().anyMatch(worker -> worker.group.isStuck(key));
+    return workers.stream().anyMatch(worker -> worker.group.isStuck(key))
+        || !readers.pending(key, /* onlyFailures= */ true).isEmpty();
   }
 
   /**
@@ -331,7 +345,8 @@ public final class ManagedFiles implements AutoCloseable {
    * @return what is not done and why, in one line without configuration; empty if all is done
    */
   public String pending(String key, Duration timeout) throws InterruptedException {
-    return groups.await(key, timeout);
+    String reason = groups.await(key, timeout);
+    return reason.isEmpty() ? readers.pending(key, /* onlyFailures= */ false) : reason;
   }
 
   /**

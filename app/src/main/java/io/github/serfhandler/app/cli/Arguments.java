@@ -53,9 +53,18 @@ final class Arguments {
         return;
       } else if (arg.equals("--")) {
         flagsEnded = true;
+        if (command.takesProgram()) {
+          rest.add(arg);
+        }
       } else if (readFlag(arg, i + 1 < args.length ? args[i + 1] : null)) {
         i++;
       }
+    }
+    if (command.takesProgram()) {
+      if (!rest.contains("--") || rest.indexOf("--") == rest.size() - 1) {
+        throw new UsageException("the program is missing; write it after --");
+      }
+      return;
     }
     splitKey();
     checkNumber();
@@ -150,7 +159,10 @@ final class Arguments {
     command.settings().forEach(setting -> known.add(setting.flag()));
     // Serf's own flags have one dash: -rpc-addr means --rpc-addr.
     String typed = flag.startsWith("--") ? flag : "-" + flag;
+    String hint = Nearest.hint(typed, known);
     return new UsageException(
-        "unknown option " + SafeText.escape(flag) + Nearest.hint(typed, known));
+        "unknown option "
+            + SafeText.escape(flag)
+            + (hint.isEmpty() && command.takesProgram() ? "; write -- before the program" : hint));
   }
 }

@@ -144,6 +144,11 @@ public final class Command {
     return arguments;
   }
 
+  /** Returns whether a program follows {@code --}, which then stays among the arguments. */
+  public boolean takesProgram() {
+    return arguments.contains(" -- ");
+  }
+
   public List<Setting<?>> options() {
     return options;
   }

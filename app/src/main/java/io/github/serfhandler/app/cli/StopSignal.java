@@ -67,17 +67,26 @@ public final class StopSignal {
    * @return what ends that
    */
   public static Runnable ignoreInterrupt() {
+    return intercept("INT", () -> {});
+  }
+
+  /**
+   * Runs an action for each signal with a name, instead of what Java does.
+   *
+   * @return what ends that
+   */
+  public static Runnable intercept(String name, Runnable action) {
     try {
-      Object before = replace("INT", handler(() -> {}));
+      Object before = replace(name, handler(action));
       return () -> {
         try {
-          Object unused = replace("INT", before);
+          Object unused = replace(name, before);
         } catch (ReflectiveOperationException e) {
-          warn("this Java cannot handle SIGINT: " + e);
+          warn("this Java cannot handle SIG" + name + ": " + e);
         }
       };
     } catch (ReflectiveOperationException e) {
-      warn("this Java cannot ignore SIGINT: " + e);
+      warn("this Java cannot handle SIG" + name + ": " + e);
       return () -> {};
     }
   }

@@ -23,6 +23,8 @@ public final class Commands implements CommandTable {
           "event",
           "members",
           "render",
+          "run",
+          "once",
           "etcd",
           "status",
           "services",
@@ -62,6 +64,8 @@ public final class Commands implements CommandTable {
    */
   private static final Set<String> WITH_WRONG_SETTINGS =
       Set.of(
+          "run",
+          "once",
           "drain",
           "undrain",
           "services",
@@ -120,6 +124,8 @@ public final class Commands implements CommandTable {
           case "agent" -> AgentCommand.command(providers);
           case "event" -> EventCommand.command(providers);
           case "members" -> MembersCommand.command();
+          case "run" -> RunCommand.command();
+          case "once" -> OnceCommand.command();
           case "render" -> RenderCommand.command();
           case "etcd" -> EtcdCommand.command(EtcdChange::environment, Duration.ofSeconds(30));
           case "status" -> FleetStatusCommand.command();

@@ -50,6 +50,7 @@ final class KeyEffects implements Replica.Effects {
         effects.add("runs " + shown(rule.run().get()));
       }
     }
+    files.readers(key.toString()).forEach(program -> effects.add("restarts " + program));
     return String.join("; ", effects);
   }
 

@@ -58,6 +58,7 @@ import io.github.serfhandler.rollout.NodeEffects;
 import io.github.serfhandler.rollout.NodeRollouts;
 import io.github.serfhandler.rule.ChangeCommands;
 import io.github.serfhandler.rule.Rule;
+import io.github.serfhandler.run.SupervisedPrograms;
 import io.github.serfhandler.ui.LocalWork;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
@@ -106,6 +107,7 @@ final class RunningWork implements AutoCloseable {
   private final Lifecycle lifecycle = new Lifecycle();
   private final ChangeLogger logger;
   private final ManagedFiles files;
+  private final SupervisedPrograms programs;
   private final @Nullable Listening listening;
   private @Nullable NodeRollouts rollouts;
   private @Nullable DirectMessages messages;
@@ -181,6 +183,8 @@ final class RunningWork implements AutoCloseable {
               confDir,
               System.getLogger(ManagedFiles.class.getPackageName()));
       files.drains(shared.services()::drainedAt);
+      programs = new SupervisedPrograms(confDir, store, LOG);
+      files.readers(programs);
       lifecycle.add(
           Part.FILES,
           last -> files.finish(),
@@ -487,6 +491,9 @@ final class RunningWork implements AutoCloseable {
           public void passed(PassResult result) {
             isRejected = false;
             files.offer(result.snapshot());
+            if (rollouts != null) {
+              programs.offer(result.snapshot());
+            }
           }
         });
     if (listening != null) {
@@ -539,6 +546,7 @@ final class RunningWork implements AutoCloseable {
     Duration next = follower.step();
     shared.services().refresh();
     files.writeStatus();
+    programs.writeStatus();
     logger.writeStatus();
     shared.metrics().progress();
     machine.update();

@@ -30,13 +30,13 @@ _serf_handler() {
 |agent|;--nodes=;
 |agent|;--once;
 |agent|;--check;
-|agent|event|members|render|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|;--config=;FILE
-|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-addr=;
-|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-auth=;
-|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-auth-file=;FILE
-|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-agent-uid=;
-|agent|event|members|render|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-timeout=;
-|agent|event|members|render|etcd|status|services|nodes|checks|why|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
+|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|;--config=;FILE
+|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-addr=;
+|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-auth=;
+|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-auth-file=;FILE
+|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-agent-uid=;
+|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-timeout=;
+|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
 |agent|event|members|render|etcd|services|why|config publish|config set|config edit|config rollback|config delete|config import|doctor|;--products=;
 |agent|event|members|render|services|why|doctor|;--observe=;
 |agent|drain|undrain|doctor|;--service=;
@@ -99,13 +99,22 @@ _serf_handler() {
 |agent|etcd|watch etcd|watch dir|watch store|doctor|;--deletes=;off on all
 |agent|watch etcd|watch dir|watch store|doctor|;--watch-rolling=;on off
 |agent|doctor|;--metrics-file=;FILE
-|agent|event|members|render|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|;--log-level=;error warn info debug
-|agent|event|members|render|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|completion|;--help;
+|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|;--log-level=;error warn info debug
+|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|completion|;--help;
 ||help|;event;
 ||help|;members;
 ||help|;render;
 |render|;--once;
 |render|;--dry-run;
+||help|;run;
+|run|;--once;
+|run|;--signal=;
+|run|;--spread=;
+|run|;--services=;
+|run|once|;--kill-timeout=;
+||help|;once;
+|once|;--dry-run;
+|once|;--alone;
 ||help|;etcd;
 ||help|;status;
 |status|;--watch;

@@ -20,19 +20,19 @@ _serf-handler() {
     flags+=('*--once[make one full pass and end]')
   [[ $command == ('agent') ]] &&
     flags+=('*--check[check the settings and end]')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor') ]] &&
     flags+=('*--config=[YAML file with settings]:FILE:_files')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--rpc-addr=[RPC address of the local Serf agent (default 127.0.0.1\:7373) \[SERF_RPC_ADDR\]]:HOST\:PORT:()')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--rpc-auth=[key of the agent'\''s RPC; better in a file, see --rpc-auth-file \[SERF_RPC_AUTH\]]:KEY:()')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--rpc-auth-file=[file that holds the key of the agent'\''s RPC]:FILE:_files')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--rpc-agent-uid=[user ID of the Serf agent, if it is neither root nor this user]:N:()')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
     flags+=('*--rpc-timeout=[longest wait for the agent to connect or to answer (default 10s)]:DURATION:()')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
     flags+=('*--conf-dir=[directory that the files are written to (default conf)]:DIR:_files')
   [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'services'|'why'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'doctor') ]] &&
     flags+=('*--products=[products to subscribe to (default\: the tag products of the local agent)]:NAME\[\:NAME...\]:()')
@@ -158,9 +158,9 @@ _serf-handler() {
     flags+=('*--watch-rolling=[bring changes of the store to one node first, then to more (default off)]:on|off:(on off)')
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--metrics-file=[file with metrics for node_exporter, written every 15 s]:FILE:_files')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor') ]] &&
     flags+=('*--log-level=[minimum level of log messages (default info)]:error|warn|info|debug:(error warn info debug)')
-  [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
+  [[ $command == ('agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
     flags+=('*--help[shows the options, with examples]')
   [[ $command == (''|'help') ]] &&
     choices+=('event:runs the handlers for one event, as event handler of a Serf agent')
@@ -172,6 +172,24 @@ _serf-handler() {
     flags+=('*--once[write what changed, run the checks and reloads, and end]')
   [[ $command == ('render') ]] &&
     flags+=('*--dry-run[print what would change; write nothing and run nothing]')
+  [[ $command == (''|'help') ]] &&
+    choices+=('run:runs a program with configuration and services as variables')
+  [[ $command == ('run') ]] &&
+    flags+=('*--once[never restart the program]')
+  [[ $command == ('run') ]] &&
+    flags+=('*--signal=[send this signal, as HUP, instead of a restart]:NAME:()')
+  [[ $command == ('run') ]] &&
+    flags+=('*--spread=[the nodes restart one after the other within this time]:DURATION:()')
+  [[ $command == ('run') ]] &&
+    flags+=('*--services=[only these services, or none (default\: all that this node sees)]:NAME\[,NAME...\]:()')
+  [[ $command == ('run'|'once') ]] &&
+    flags+=('*--kill-timeout=[time from SIGTERM to SIGKILL for what has to end (default 30s)]:DURATION:()')
+  [[ $command == (''|'help') ]] &&
+    choices+=('once:runs a job that all nodes of a product start on only one')
+  [[ $command == ('once') ]] &&
+    flags+=('*--dry-run[print which node would run it; run nothing]')
+  [[ $command == ('once') ]] &&
+    flags+=('*--alone[run it also if this node has lost all others]')
   [[ $command == (''|'help') ]] &&
     choices+=('etcd:publishes one change of etcd, for etcdctl watch')
   [[ $command == (''|'help') ]] &&

@@ -50,7 +50,9 @@ class CommandRightsTest {
           "config delete",
           "shop db",
           "config import",
-          "EXPORT --force");
+          "EXPORT --force",
+          "once",
+          "shop/job -- true");
 
   /** These need an editor or a store, and publish as the others do. */
   private static final List<String> NOT_RUN =
@@ -73,8 +75,10 @@ class CommandRightsTest {
     List<String> all = new ArrayList<>(List.of(command.split(" ", -1)));
     all.replaceAll(word -> word.replace("VALUE", folder.resolve("value.json").toString()));
     all.replaceAll(word -> word.replace("EXPORT", folder.resolve("export.json").toString()));
-    all.addAll(List.of("--rpc-addr=" + agent.rpcAddr(), "--conf-dir=" + folder.resolve("conf")));
-    all.addAll(List.of(options));
+    int end = all.contains("--") ? all.indexOf("--") : all.size();
+    all.addAll(
+        end, List.of("--rpc-addr=" + agent.rpcAddr(), "--conf-dir=" + folder.resolve("conf")));
+    all.addAll(end, List.of(options));
     return Run.of(all.toArray(String[]::new));
   }
 

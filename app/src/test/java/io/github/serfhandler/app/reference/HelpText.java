@@ -124,7 +124,7 @@ final class HelpText {
 
     Options:
     %s%s
-    Exit status: 0 done, 1 failed, 2 wrong usage or settings.
+    Exit status: %s1 failed, 2 wrong usage or settings.
     """
         .formatted(
             description(command),
@@ -132,7 +132,10 @@ final class HelpText {
             command.arguments().isEmpty() ? "" : " " + command.arguments(),
             examples(command),
             rows(options),
-            settings);
+            settings,
+            command.takesProgram()
+                ? "that of the program, 128+N if signal N has ended it, 127 if it is missing,\n126 if it cannot be started; otherwise "
+                : "0 done, ");
   }
 
   private static Map<String, String> rows(List<Setting<?>> flags) {

@@ -6,13 +6,23 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.TimeSlot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -151,20 +161,87 @@ class ConfigCommandsIT {
   }
 
   @Test
-  void waitingForFewerNodesStillUpdatesAll() throws IOException {
+  void programsAndJobsFollowTheFleet() throws IOException {
     ConfigFleet fleet = new ConfigFleet(serf, programs, temp);
     List<SerfNode> nodes = fleet.start("a", "b");
+    SerfNode a = nodes.get(0);
+    // Waiting for fewer nodes still updates all.
     assertThat(
             done(config(
                     fleet,
-                    nodes.get(0),
+                    a,
                     "publish p db --wait --nodes=b",
-                    content("{\"port\": 5432}")))
+                    content("{\"port\": 1, \"user\": \"j\u00fcrgen\"}")))
                 .out())
         .containsPattern("b +applied")
         .doesNotContainPattern("(?m)^a ");
+    Waiting.until("the node that was not asked", () -> assertThat(fleet.files(a)).hasSize(1));
+
+    for (SerfNode node : nodes) {
+      done(
+          Run.of(
+              "once",
+              "p/job",
+              "--rpc-addr=" + node.rpcAddr(),
+              "--",
+              "mkdir",
+              temp.resolve("ran").toString()));
+    }
+    assertThat(temp.resolve("ran")).exists(); // A second mkdir would have failed.
+
+    // The node with the later time slot, half a day after a change.
+    Snapshot both = new Snapshot("a", Catalog.of(members(a)), View.EMPTY, Map.of());
+    SerfNode late = TimeSlot.of(Duration.ofDays(1), both, Set.of("p")).isZero() ? nodes.get(1) : a;
+    PackagedProgram run =
+        programs.start(
+            child -> child.environment().putAll(Map.of("LC_ALL", "C", "SERF_RPC_AUTH", "secret")),
+            "run",
+            "p/db",
+            "--spread=24h",
+            fleet.conf(late).option(),
+            "--",
+            "sh",
+            "-c",
+            "[ $port != 13 ] || exit 3; trap 'echo usr2' USR2; trap 'exit 5' TERM; echo $port $user $SERF_RPC_AUTH; while :; do sleep 0.1; done");
+    awaitOut(run, "1 j\u00fcrgen\n");
+    awaitOut(run.signal("USR2"), "1 j\u00fcrgen\nusr2\n");
     Waiting.until(
-        "the node that was not asked", () -> assertThat(fleet.files(nodes.get(0))).hasSize(1));
+        "the agent to know the program",
+        () ->
+            assertThat(config(fleet, a, "set p db port=2 --dry-run").out())
+                .containsPattern(late.name() + " +accepts +restarts sh"));
+
+    assertThat(config(fleet, a, "set p db port=13 --rolling --soak=1s").toString())
+        .contains("sh has ended with status 3", "was not published");
+    awaitOut(run, "1 j\u00fcrgen\nusr2\n1 j\u00fcrgen\n");
+    done(config(fleet, a, "set p db port=2 --rolling --soak=1s"));
+    assertThat(run.out()).endsWith("2 j\u00fcrgen\n");
+
+    Waiting.until(
+        "the end of the rollout",
+        () ->
+            assertThat(fleet.conf(late).file(".serf-handler/run.json"))
+                .content()
+                .doesNotContain("p/db"));
+    done(config(fleet, a, "set p db port=3"));
+    Waiting.until(
+        "the time slot",
+        () ->
+            assertThat(config(fleet, a, "status p db").out())
+                .contains("sh waits for its time to restart"));
+    assertThat(run.terminate()).isEqualTo(5);
+    assertThat(run.out()).endsWith("2 j\u00fcrgen\n");
+  }
+
+  private static List<Member> members(SerfNode node) {
+    try (SerfClient client =
+        SerfClient.open(SerfClientOptions.builder().address(node.rpc()).build())) {
+      return client.members();
+    }
+  }
+
+  private static void awaitOut(PackagedProgram program, String text) {
+    Waiting.until("its output", () -> assertThat(program.out()).isEqualTo(text));
   }
 
   @Test

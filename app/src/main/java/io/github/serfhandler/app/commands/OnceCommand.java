@@ -1,0 +1,137 @@
+package io.github.serfhandler.app.commands;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.app.cli.Command;
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.StandardStreams;
+import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.commands.config.Fleet;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.text.NodeReasons;
+import io.github.serfhandler.app.wiring.ClusterReport;
+import io.github.serfhandler.app.wiring.Wiring;
+import io.github.serfhandler.catalog.NaturalOrder;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.fleet.KnownNodes;
+import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.Sha256;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * {@code once}: a job that all nodes of a product start runs on one of them. Stateless.
+ *
+ * <p>Each node hashes the name of the job with that of each alive node, and the highest hash wins
+ * (rendezvous hashing). So nodes with the same members agree without a message or a clock, jobs are
+ * spread over the nodes, and a job moves only when its node goes, or a new one wins.
+ */
+final class OnceCommand {
+  private static final Setting<Boolean> DRY_RUN =
+      Setting.ofSwitch("--dry-run", "print which node would run it; run nothing");
+  private static final Setting<Boolean> ALONE =
+      Setting.ofSwitch("--alone", "run it also if this node has lost all others");
+
+  private OnceCommand() {}
+
+  static Command command() {
+    return new Command(
+            "once", "runs a job that all nodes of a product start on only one", OnceCommand::run)
+        .arguments("PRODUCT/JOB -- PROGRAM [ARGUMENT ...]")
+        .options(DRY_RUN, ALONE, RunCommand.KILL_TIMEOUT)
+        .settings("rpc conf_dir");
+  }
+
+  private static int run(Invocation invocation) throws IOException, InterruptedException {
+    List<Key> names = RunCommand.names(invocation, "JOB");
+    if (names.size() > 1) {
+      throw new UsageException("write one PRODUCT/JOB before --");
+    }
+    // First the program, so that a node without it says so before the job moves there.
+    return RunCommand.withChild(
+        invocation,
+        child -> runsHere(invocation, names.get(0)) ? child.run(Map.of()) : ExitStatus.DONE);
+  }
+
+  private static boolean runsHere(Invocation invocation, Key job) {
+    try (SerfClient client = Wiring.client(invocation.settings())) {
+      Fleet fleet = new Fleet(client, invocation);
+      SortedSet<String> nodes = fleet.of(job.product());
+      boolean isDry = invocation.value(DRY_RUN);
+      if (isDry ? nodes.isEmpty() : !nodes.contains(fleet.self())) {
+        throw new FailedException(
+            "%s does not run here: %s is no alive node of %s by its tag products; see: serf-handler nodes"
+                .formatted(job, fleet.self(), job.product()));
+      }
+      if (fleet.alive().size() == 1 && !invocation.value(ALONE)) {
+        checkAlone(invocation, job, fleet.self(), client.members());
+      }
+      String chosen = Collections.max(nodes, Comparator.comparing(node -> rank(job, node)));
+      if (isDry) {
+        invocation.print(
+            "%s would run on %s, of %s".formatted(job, chosen, NodeReasons.names(nodes)));
+        warnOfOthers(invocation, fleet.ask(job, nodes, Duration.ZERO));
+      } else if (!chosen.equals(fleet.self()) && StandardStreams.errIsTerminal()) {
+        invocation.note(job + " runs on " + chosen); // Cron would mail it.
+      }
+      return !isDry && chosen.equals(fleet.self());
+    }
+  }
+
+  private static String rank(Key job, String node) {
+    return HexFormat.of().formatHex(Sha256.of((job + "\n" + node).getBytes(UTF_8)));
+  }
+
+  /** Fails if this node has lost others: more likely it is cut off than that all have died. */
+  private static void checkAlone(
+      Invocation invocation, Key job, String self, List<Member> members) {
+    SortedSet<String> lost = new TreeSet<>(NaturalOrder.INSTANCE);
+    KnownNodes known = ClusterReport.knownNodes(invocation.settings());
+    if (known.self().equals(self)) { // A Serf agent that has restarted knows nobody.
+      known
+          .nodes()
+          .forEach(
+              (name, node) -> {
+                if (node.status() == MemberStatus.ALIVE || node.status() == MemberStatus.FAILED) {
+                  lost.add(name);
+                }
+              });
+    }
+    for (Member member : members) {
+      boolean unused =
+          member.status() == MemberStatus.FAILED
+              ? lost.add(member.name())
+              : lost.remove(member.name());
+    }
+    if (!lost.isEmpty()) {
+      throw new FailedException(
+          "%s does not run here: this node sees no other, and %s may run it; see: serf-handler status. To run it even then, add --alone"
+              .formatted(job, Names.of(lost)));
+    }
+    invocation.warn(
+        "this node knows no other, so it runs %s; if there are others, join them; else add --alone"
+            .formatted(job));
+  }
+
+  private static void warnOfOthers(Invocation invocation, Fleet.Answers answers) {
+    SortedSet<String> nodes = answers.earlier();
+    nodes.addAll(answers.silent());
+    if (!nodes.isEmpty()) {
+      invocation.warn(
+          "a job that falls to one of these may not run, since serf-handler is older there or does not answer: "
+              + NodeReasons.names(nodes));
+    }
+  }
+}

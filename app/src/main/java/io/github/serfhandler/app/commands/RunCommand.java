@@ -1,0 +1,191 @@
+package io.github.serfhandler.app.commands;
+
+import io.github.serfhandler.app.cli.Command;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.StopSignal;
+import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.app.wiring.Wiring;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.run.Child;
+import io.github.serfhandler.run.CommandLine;
+import io.github.serfhandler.run.StartException;
+import io.github.serfhandler.run.Supervisor;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** {@code run}: a program with configuration and services as variables. Stateless. */
+final class RunCommand {
+  private static final List<String> SIGNALS =
+      List.of("HUP", "INT", "QUIT", "USR1", "USR2", "TERM", "WINCH");
+
+  private static final Setting<Boolean> ONCE =
+      Setting.ofSwitch("--once", "never restart the program");
+  private static final Setting<String> SIGNAL =
+      Setting.option(
+          "--signal",
+          ValueTypes.text("NAME"),
+          null,
+          "send this signal, as HUP, instead of a restart");
+  private static final Setting<Duration> SPREAD =
+      Setting.option(
+          "--spread",
+          ValueTypes.duration("1s", "24h"),
+          null,
+          "the nodes restart one after the other within this time");
+  private static final Setting<List<String>> SERVICES =
+      Setting.option(
+          "--services",
+          ValueTypes.texts("NAME[,NAME...]", ","),
+          null,
+          "only these services, or none (default: all that this node sees)");
+
+  /** How long a program may take to end. */
+  static final Setting<Duration> KILL_TIMEOUT =
+      Setting.option(
+          "--kill-timeout",
+          ValueTypes.duration("100ms", "24h"),
+          "30s",
+          "time from SIGTERM to SIGKILL for what has to end");
+
+  private RunCommand() {}
+
+  static Command command() {
+    return new Command(
+            "run", "runs a program with configuration and services as variables", RunCommand::run)
+        .arguments("PRODUCT/KEY ... -- PROGRAM [ARGUMENT ...]")
+        .options(ONCE, SIGNAL, SPREAD, SERVICES, KILL_TIMEOUT)
+        .settings("conf_dir");
+  }
+
+  private static int run(Invocation invocation) throws IOException, InterruptedException {
+    Supervisor.Options options = options(invocation);
+    Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
+    return withChild(
+        invocation,
+        child -> {
+          if (!Files.isDirectory(confDir)) {
+            throw new FailedException(
+                "there is no directory %s; give the --conf-dir of the serf-handler agent"
+                    .formatted(confDir.toAbsolutePath()));
+          }
+          try {
+            return new Supervisor(
+                    confDir, Wiring.store(invocation::warn), child, options, invocation::report)
+                .run();
+          } catch (RenderException e) {
+            throw new FailedException(String.valueOf(e.getMessage()), e);
+          } catch (StoreException e) {
+            throw e.isDenied()
+                ? new FailedException(
+                    "this user may not read the configuration in %s; give the files its group and config.mode \"0640\", or run this as their owner"
+                        .formatted(confDir.toAbsolutePath()),
+                    e)
+                : e;
+          }
+        });
+  }
+
+  private static Supervisor.Options options(Invocation invocation) {
+    List<Key> keys = names(invocation, "KEY");
+    for (Setting<?> option : List.of(SIGNAL, SPREAD)) {
+      if (invocation.value(ONCE) && invocation.given(option).isPresent()) {
+        throw new UsageException("--once and " + option + " exclude each other; leave out one");
+      }
+    }
+    Optional<String> signal =
+        invocation
+            .given(SIGNAL)
+            .map(name -> name.toUpperCase(Locale.ROOT).replaceFirst("^SIG", ""));
+    if (signal.isPresent() && !SIGNALS.contains(signal.get())) {
+      throw new UsageException(
+          "--signal: %s is not one of %s"
+              .formatted(SafeText.quote(signal.get()), String.join(", ", SIGNALS)));
+    }
+    Optional<Set<ServiceName>> services =
+        invocation
+            .given(SERVICES)
+            .map(
+                names ->
+                    names.equals(List.of("none"))
+                        ? Set.of()
+                        : names.stream()
+                            .map(name -> service(name, keys.get(0)))
+                            .collect(Collectors.toSet()));
+    return new Supervisor.Options(
+        keys,
+        services,
+        signal,
+        invocation.given(SPREAD).orElse(Duration.ZERO),
+        invocation.value(ONCE));
+  }
+
+  private static ServiceName service(String name, Key first) {
+    return ServiceName.parse(name.contains("/") ? name : first.product() + "/" + name)
+        .orElseThrow(
+            () ->
+                new UsageException(
+                    "--services: %s is not PRODUCT/SERVICE".formatted(SafeText.quote(name))));
+  }
+
+  /**
+   * Returns the names before the program, at least one; also {@code PRODUCT NAME}.
+   *
+   * @param what what follows the product, for messages
+   */
+  static List<Key> names(Invocation invocation, String what) {
+    List<String> words = invocation.arguments().subList(0, invocation.arguments().indexOf("--"));
+    if (words.size() == 2 && !String.join("", words).contains("/")) {
+      words = List.of(String.join("/", words));
+    }
+    if (words.isEmpty() || !words.stream().allMatch(word -> word.contains("/"))) {
+      throw new UsageException("write PRODUCT/" + what + " before --, as shop/app");
+    }
+    try {
+      return words.stream().map(Key::parse).toList();
+    } catch (RejectedException e) {
+      throw new UsageException(e.reason());
+    }
+  }
+
+  /** What a command does with its program. */
+  interface ChildWork {
+    int run(Child child) throws IOException, InterruptedException;
+  }
+
+  /** Does work with the program after {@code --}, which gets the signals of this process. */
+  static int withChild(Invocation invocation, ChildWork work)
+      throws IOException, InterruptedException {
+    List<String> all = invocation.arguments();
+    List<Runnable> handlers = new ArrayList<>();
+    try {
+      CommandLine command = new CommandLine(all.subList(all.indexOf("--") + 1, all.size()));
+      Child child = new Child(command, invocation.value(KILL_TIMEOUT), invocation::report);
+      for (String signal : Child.SIGNALS.keySet()) {
+        handlers.add(StopSignal.intercept(signal, () -> child.received(signal)));
+      }
+      return work.run(child);
+    } catch (StartException e) {
+      invocation.report(String.valueOf(e.getMessage()));
+      return e.status();
+    } finally {
+      handlers.forEach(Runnable::run);
+    }
+  }
+}

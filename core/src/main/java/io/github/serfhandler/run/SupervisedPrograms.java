@@ -1,0 +1,140 @@
+package io.github.serfhandler.run;
+
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.VisibleFile;
+import io.github.serfhandler.files.Directories;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.KeyReaders;
+import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.files.StoreException;
+import java.io.File;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The programs that {@code run} has started on this node, as the agent sees them: reads their
+ * {@link Report}s, and writes the {@link NodePlace} for them. Does nothing as long as the directory
+ * of the reports is missing. Thread-safe.
+ */
+public final class SupervisedPrograms implements KeyReaders {
+  /** The status of a product asks about each of its keys. */
+  private static final long CACHE_NANOS = Duration.ofMillis(100).toNanos();
+
+  /** How long the failure of a process that has ended is shown. */
+  private static final long FAILURE_MILLIS = Duration.ofMinutes(10).toMillis();
+
+  private final Path confDir;
+  private final Path folder;
+  private final FileStore store;
+  private final OwnFile placeFile;
+  private final Set<String> turns = new HashSet<>();
+  private Map<Path, Report> reports = Map.of();
+  private long readAt = System.nanoTime() - CACHE_NANOS;
+  private @Nullable Snapshot snapshot;
+  private boolean isWritten;
+
+  /** Creates it without reading or writing anything. */
+  public SupervisedPrograms(Path confDir, FileStore store, System.Logger log) {
+    this.confDir = confDir;
+    this.folder = confDir.resolve(OwnFile.FOLDER).resolve(Report.FOLDER);
+    this.store = store;
+    this.placeFile = new OwnFile(store, confDir, NodePlace.FILE, log);
+  }
+
+  /** Takes the present state of the cluster. */
+  @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
+  public synchronized void offer(Snapshot next) {
+    isWritten &= next == snapshot;
+    snapshot = next;
+  }
+
+  /** Writes the place of this node if that has changed, or a first program has appeared. */
+  public synchronized void writeStatus() {
+    if (!folder.toFile().exists()) {
+      isWritten = false;
+    } else if (!isWritten && snapshot != null) {
+      placeFile.writeUnsynced(NodePlace.of(snapshot, turns).text());
+      isWritten = true;
+    }
+  }
+
+  @Override
+  public synchronized void takesTurns(String key, boolean takes) {
+    isWritten &= !(takes ? turns.add(key) : turns.remove(key));
+    writeStatus();
+  }
+
+  @Override
+  public List<String> names(String key) {
+    return reports(key).stream().map(Report::program).distinct().toList();
+  }
+
+  @Override
+  public String pending(String key, boolean onlyFailures) {
+    List<Report> all = reports(key);
+    long number = all.isEmpty() ? -1 : number(Key.parse(key));
+    for (Report report : all) {
+      boolean isCurrent = Objects.equals(report.versions().get(key), number);
+      if (onlyFailures
+          ? isCurrent && report.isFailure()
+          : !isCurrent || !report.reason().isEmpty()) {
+        return isCurrent ? report.reason() : report.program() + " does not have it yet";
+      }
+    }
+    return "";
+  }
+
+  private long number(Key key) {
+    try {
+      return Report.number(VisibleFile.read(store, key.file(confDir), key));
+    } catch (StoreException e) {
+      return -1; // The status of the key says why.
+    }
+  }
+
+  private synchronized List<Report> reports(String key) {
+    if (System.nanoTime() - readAt >= CACHE_NANOS) {
+      Map<Path, Report> found = new TreeMap<>();
+      for (File file : Objects.requireNonNullElse(folder.toFile().listFiles(), new File[0])) {
+        if (file.length() > 0) {
+          read(file).ifPresent(report -> found.put(file.toPath(), report));
+        }
+      }
+      reports = found;
+      readAt = System.nanoTime();
+    }
+    return reports.values().stream().filter(report -> report.versions().containsKey(key)).toList();
+  }
+
+  /** Returns the report of a living process, or a recent failure with the present versions. */
+  private Optional<Report> read(File file) {
+    try (FileChannel channel = Directories.openToRead(file.toPath())) {
+      Optional<Report> report = Report.read(channel);
+      if (channel.tryLock(0, Long.MAX_VALUE, /* shared= */ true) == null) {
+        return report.or(() -> Optional.ofNullable(reports.get(file.toPath())));
+      }
+      return report
+          .filter(Report::isFailure)
+          .filter(
+              any -> Math.abs(System.currentTimeMillis() - file.lastModified()) < FAILURE_MILLIS)
+          .filter(
+              one ->
+                  one.versions().entrySet().stream()
+                      .allMatch(key -> number(Key.parse(key.getKey())) == key.getValue()));
+    } catch (IOException | RejectedException e) {
+      return Optional.empty(); // Not a report.
+    }
+  }
+}
