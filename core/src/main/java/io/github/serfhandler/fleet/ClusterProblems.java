@@ -148,6 +148,7 @@ public final class ClusterProblems {
       addApart();
       addServices();
       addGuard();
+      problems.addAll(ForgottenDrains.of(snapshot.catalog(), evidence.reasons, now));
     }
     addTags();
   }

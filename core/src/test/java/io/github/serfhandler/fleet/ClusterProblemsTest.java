@@ -13,6 +13,8 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.fleet.ClusterProblems.Evidence;
 import io.github.serfhandler.fleet.KnownNodes.Port;
 import io.github.serfhandler.health.DownReasons;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -239,5 +241,21 @@ class ClusterProblemsTest {
         .endsWith(
             "then run: systemctl kill --kill-who=main -s HUP serf"); // One set at run time would be
     // lost.
+  }
+
+  @Test
+  void notesWhatIsDrainedForMoreThanADay() {
+    Member web1 = node(1, ALIVE, "svc=shop/web:80");
+    Member web2 = node(2, ALIVE, "svc=shop/web:80,shop/db:1", "down=shop/web:80");
+    Instant dayAgo = Instant.ofEpochMilli(NOW).minus(Duration.ofDays(1));
+    reasons = Map.of("web2", Map.of("shop/web:80", "drained since " + dayAgo + ": by alice"));
+    assertThat(problems(web1, web2)).isEmpty();
+    String reason = "drained since " + dayAgo.minusSeconds(1) + ": by alice";
+    reasons = Map.of("web2", Map.of("shop/web:80", reason));
+    assertThat(problems(web1, web2))
+        .containsExactly(
+            "note web2: drained for more than a day: shop/web: "
+                + reason
+                + "; if it was forgotten, run there: serf-handler undrain shop/web");
   }
 }

@@ -20,6 +20,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
@@ -199,6 +200,17 @@ class HealthIT {
         () ->
             assertThat(critical())
                 .contains("\"Output\":\"check failed at 2", "\"Output\":\"drained since 2"));
+
+    Path drained = temp.resolve("conf/.serf-handler/drained.json");
+    String old = Files.readString(drained).replaceAll("\\d{4}-", "2001-");
+    Files.move(
+        Files.writeString(temp.resolve("drained"), old), drained, StandardCopyOption.ATOMIC_MOVE);
+    Waiting.until(
+        "the note",
+        () ->
+            assertThat(Run.of("status", "--rpc-addr=" + second.rpcAddr()).out())
+                .containsPattern(
+                    "(?s)drained for more than a day: shop/jobs.*since 2001-\\S+: by "));
   }
 
   /** A writer must find the primary, also among instances whose node has died. */
