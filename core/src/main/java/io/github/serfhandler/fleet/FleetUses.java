@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -50,6 +51,9 @@ public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut, Set
 
   /** For the names of the nodes in one entry, and of the services in a question. */
   static final int MAX_NAME_BYTES = 300;
+
+  /** How old a connection may be that speaks against what another user sees. */
+  private static final long DISPUTED_SECONDS = 60;
 
   private static final int MAX_TEXT = 80;
   private static final String USES = "uses";
@@ -234,6 +238,27 @@ public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut, Set
     return pending.isEmpty() && cut.stream().allMatch(node -> tellsOf(node, service));
   }
 
+  /**
+   * Returns the question that has users connect to the nodes that one of them does not reach, if
+   * that is only a note because of them: their last connection may be from before the fault.
+   */
+  Optional<ReachQuery> disputed() {
+    Map<String, Long> seconds = new HashMap<>();
+    for (List<ServiceUse> users : byService().values()) {
+      for (ServiceUse use : users) {
+        if (!use.isWell() && !use.isGuess() && use.problem(users).isNote()) {
+          use.unreached().keySet().forEach(node -> seconds.put(node, DISPUTED_SECONDS));
+        }
+      }
+    }
+    return seconds.isEmpty() ? Optional.empty() : Optional.of(ReachQuery.of(seconds));
+  }
+
+  private Map<String, List<ServiceUse>> byService() {
+    return all().stream()
+        .collect(Collectors.groupingBy(ServiceUse::service, TreeMap::new, Collectors.toList()));
+  }
+
   /** Returns the connections that have failed a moment ago, and are no problem yet. */
   public List<Problem> doubts() {
     Map<String, List<String>> users = new TreeMap<>();
@@ -259,9 +284,7 @@ public record FleetUses(Map<String, List<ServiceUse>> uses, Set<String> cut, Set
    * it does not know what other users see; it stays as it is where its answer lacks the service.
    */
   public List<Problem> judge(List<Problem> told) {
-    Map<String, List<ServiceUse>> users =
-        all().stream()
-            .collect(Collectors.groupingBy(ServiceUse::service, TreeMap::new, Collectors.toList()));
+    Map<String, List<ServiceUse>> users = byService();
     List<Problem> problems = new ArrayList<>();
     Map<List<String>, Long> since = new HashMap<>();
     for (Problem problem : told) {

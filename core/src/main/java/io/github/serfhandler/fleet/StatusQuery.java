@@ -105,7 +105,20 @@ public final class StatusQuery {
           .forEach(problem -> troubled.add(problem.about()));
     }
     UsesQuery question = new UsesQuery(troubled, snapshot.self(), proof);
-    return FleetUses.ask(nodes, status.users(), question.request().end(end));
+    FleetUses uses = FleetUses.ask(nodes, status.users(), question.request().end(end));
+    uses.disputed()
+        .ifPresent(
+            query -> {
+              // What they find is in their next answers.
+              FleetQuery.Answers unused =
+                  nodes.only(
+                      QueryRequest.builder(ReachQuery.NAME)
+                          .payload(Payload.of(query.payload()))
+                          .timeout(CONNECTING)
+                          .end(end),
+                      status.users());
+            });
+    return uses;
   }
 
   /**

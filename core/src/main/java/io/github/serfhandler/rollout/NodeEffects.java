@@ -120,10 +120,20 @@ public final class NodeEffects {
       files.takesTurns(key, false);
     }
 
+    /** Returns what a check says that has worked before: what a reload prints may hold secrets. */
+    private String brokenSince() {
+      return services.checks().stream()
+          .filter(check -> proof.brokenBefore().isEmpty())
+          .filter(check -> check.status() == HealthStatus.CRITICAL)
+          .map(check -> "; a check fails: " + check.publicOutput())
+          .findFirst()
+          .orElse("");
+    }
+
     Observation observe() throws InterruptedException {
       String failure = files.failure(key);
       if (!failure.isEmpty() && !brokenBefore.contains(failure)) {
-        return new Observation(Effects.FAILED, failure);
+        return new Observation(Effects.FAILED, failure + brokenSince());
       }
       // Later the same files may follow other changes of the cluster.
       if (!isDone && failure.isEmpty()) {

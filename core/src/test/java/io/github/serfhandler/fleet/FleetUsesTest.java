@@ -158,4 +158,12 @@ class FleetUsesTest {
     assertThat(UsesQuery.parse(question))
         .isEqualTo(new UsesQuery(Set.of(), "web1", Optional.of(Duration.ofSeconds(1))));
   }
+
+  @Test
+  void hasOthersConnectAgainIfOnlyTheyMakeItANote() {
+    assertThat(sent("", List.of(use("lb1", "web2"), use("app1"))).disputed())
+        .contains(new ReachQuery(Map.of("web2", 60L)));
+    assertThat(sent("", List.of(use("lb1", "web2"), use("app1", "web2"))).disputed()).isEmpty();
+    assertThat(sent("", List.of(use("lb1"), use("app1"))).disputed()).isEmpty();
+  }
 }

@@ -246,7 +246,8 @@ final class WhyCommand {
     List<Problem> problems =
         users.stream()
             .filter(use -> !use.node().equals(snapshot.self()))
-            .filter(use -> node.map(use.unreached()::containsKey).orElse(!use.isWell()))
+            .filter(
+                use -> node.isPresent() ? use.unreached().containsKey(node.get()) : !use.isWell())
             .map(use -> use.problem(users))
             .toList();
     List<String> lines = CatalogCommands.lines(problems);

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.faults.Host.Output;
@@ -305,8 +306,10 @@ class OperatorFaultsIT {
                   String line = "critical: lb1: HAProxy reaches 0 of 3 instances of shop/web";
                   assertThat(admin1.command("services").err()).startsWith(line);
                   assertThat(admin1.command("why", "shop/web").out()).startsWith(line);
-                  Output back = web2.command("undrain", "shop/web", "--wait", "--timeout=5s");
-                  assertThat(back.status()).as(back.toString()).isEqualTo(1);
+                  Unit web = operated.server(operated.web(2));
+                  PackagedProgram back =
+                      web2.commandOf(web, "undrain", "shop/web", "--wait", "--timeout=5s");
+                  assertThat(back.status()).as(back.err()).isEqualTo(1);
                   assertThat(back.err()).contains("lb1 does not reach shop/web", "firewall");
                 }),
         () -> fleet.webs().forEach(web -> web.host().dropNothing()));
@@ -646,7 +649,7 @@ class OperatorFaultsIT {
   @Fault("a value in turns lets the application listen on loopback")
   @Order(30)
   void takesBackAValueWithLoopback(Trial trial) {
-    takesBack(trial, new Place("127.0.0.1:8080", "", 8080), " failed: ");
+    takesBack(trial, new Place("127.0.0.1:8080", "", 8080), "it works at localhost alone");
     new Reading().await();
   }
 

@@ -84,6 +84,9 @@ final class OperatorFleet implements AutoCloseable {
   private final RoutineFleet fleet;
   private final Map<WebHost, Unit> servers = new HashMap<>();
 
+  /** Makes each value a new one: only that ends the warning about one that was taken back. */
+  private int published;
+
   /**
    * The value of {@code shop/web}. Immutable.
    *
@@ -252,8 +255,8 @@ final class OperatorFleet implements AutoCloseable {
     Host admin = fleet.store();
     admin.write(
         "web.json",
-        "{\"listen\": \"%s\", \"address\": \"%s\", \"port\": %d}"
-            .formatted(place.listen, place.address, place.port));
+        "{\"listen\": \"%s\", \"address\": \"%s\", \"port\": %d, \"n\": %d}"
+            .formatted(place.listen, place.address, place.port, ++published));
     List<String> words =
         new ArrayList<>(List.of("config", "publish", "shop", "web", admin.here("FOLDER/web.json")));
     words.addAll(List.of(options));
