@@ -211,10 +211,10 @@ class ConfigCommandsIT {
             assertThat(config(fleet, a, "set p db port=2 --dry-run").out())
                 .containsPattern(late.name() + " +accepts +restarts sh"));
 
-    assertThat(config(fleet, a, "set p db port=13 --rolling --soak=1s").toString())
+    assertThat(rollOut(fleet, a, "port=13").toString())
         .contains("sh has ended with status 3", "was not published");
     awaitOut(run, "1 j\u00fcrgen\nusr2\n1 j\u00fcrgen\n");
-    done(config(fleet, a, "set p db port=2 --rolling --soak=1s"));
+    assertThat(rollOut(fleet, a, "port=2").status()).isZero();
     assertThat(run.out()).endsWith("2 j\u00fcrgen\n");
 
     Waiting.until(
@@ -231,6 +231,19 @@ class ConfigCommandsIT {
                 .contains("sh waits for its time to restart"));
     assertThat(run.terminate()).isEqualTo(5);
     assertThat(run.out()).endsWith("2 j\u00fcrgen\n");
+  }
+
+  /** In a process of its own: its handling of signals would end that of the tests. */
+  private PackagedProgram rollOut(ConfigFleet fleet, SerfNode node, String change) {
+    return programs.run(
+        "config",
+        "set",
+        "p/db",
+        change,
+        "--rolling",
+        "--soak=1s",
+        "--rpc-addr=" + node.rpcAddr(),
+        fleet.conf(node).option());
   }
 
   private static List<Member> members(SerfNode node) {
