@@ -69,6 +69,7 @@ public final class ConsulApi implements AutoCloseable {
 
   /** Shows a snapshot from now on. Does not wait. */
   public void show(Snapshot snapshot) {
+    keyValues.cluster(snapshot.catalog().products(), snapshot.defaultProduct().orElse(""));
     keyValues.products(
         snapshot.view().products().keySet(),
         snapshot.node(snapshot.self()).map(Node::products).orElse(List.of()),

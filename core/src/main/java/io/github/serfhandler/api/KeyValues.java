@@ -9,6 +9,7 @@ import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.LocalPublisher;
 import io.github.serfhandler.config.NodeMetadata;
+import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.FileStore;
@@ -32,6 +33,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,7 +55,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The published configuration of this node as Consul's key-value pairs, each key as {@code
- * PRODUCT/KEY} and as {@code config/PRODUCT/KEY}. Thread-safe.
+ * PRODUCT/KEY} and as {@code config/PRODUCT/KEY}; and the {@link PlainPair}s of its own products.
+ * Thread-safe.
  *
  * <p>A thread looks for changes every five seconds, and at once after {@link #changed}. It keeps
  * the names and versions in memory; contents are read when they are asked for.
@@ -107,6 +110,11 @@ final class KeyValues implements AutoCloseable {
   /** The products that this node belongs to; null if no Serf agent has ever said so. */
   private volatile @Nullable Set<String> ownProducts;
 
+  /** All products of the cluster, and the one in which new plain pairs are kept. */
+  private volatile Set<String> clusterProducts = Set.of();
+
+  private volatile String defaultProduct = "";
+
   /** Changes of this process that requests do not see yet. */
   private final Set<Written> written = ConcurrentHashMap.newKeySet();
 
@@ -116,6 +124,9 @@ final class KeyValues implements AutoCloseable {
   // Used by the worker.
   private final OwnFile ownProductsFile;
   private List<String> problems = List.of();
+
+  /** The names of the keys that are plain pairs. */
+  private Map<Key, String> plainNames = Map.of();
 
   /** Whether the files were read. */
   private volatile boolean isRead;
@@ -181,6 +192,51 @@ final class KeyValues implements AutoCloseable {
     }
   }
 
+  /**
+   * Sets which names stand for configuration.
+   *
+   * @param first the default product of this node; empty if it has none
+   */
+  void cluster(Set<String> all, String first) {
+    clusterProducts = all;
+    if (!first.equals(defaultProduct)) {
+      defaultProduct = first;
+      worker.signal();
+    }
+  }
+
+  /** Returns the configuration that a name stands for; empty for that of a {@link PlainPair}. */
+  Optional<Key> configuration(String path) {
+    try {
+      return Optional.of(Key.parse(path))
+          .filter(key -> products == null || isProduct(key.product()));
+    } catch (RejectedException e) {
+      return Optional.empty();
+    }
+  }
+
+  private boolean isProduct(String name) {
+    Set<String> shown = products;
+    return clusterProducts.contains(name)
+        || (shown != null && shown.contains(name))
+        || index.products().contains(name);
+  }
+
+  /** Returns the key in which a plain pair is kept, or will be. */
+  Key plainKey(String name) {
+    Pair known = pairs.read(ALL).data().get(name);
+    if (known != null && PlainPair.isKey(known.key())) {
+      return known.key();
+    }
+    String product = defaultProduct;
+    if (product.isEmpty() || !isOwn(product)) {
+      throw new HttpException(
+          503,
+          "this node has no product to keep the key in; set the tag products of its Serf agent, or wait until that answers");
+    }
+    return PlainPair.key(product, name);
+  }
+
   /** Returns whether somebody may see the keys of a product. */
   boolean isReadable(String product, Sender sender) {
     return sender.allowed() || isOwn(product);
@@ -198,7 +254,7 @@ final class KeyValues implements AutoCloseable {
     }
   }
 
-  /** Returns the keys whose names begin with a prefix, which contains the product. */
+  /** Returns the keys whose names begin with a prefix. */
   List<Key> below(String prefix) {
     return pairs.read(ALL).data().subMap(prefix, prefix + Character.MAX_VALUE).values().stream()
         .map(Pair::key)
@@ -210,12 +266,12 @@ final class KeyValues implements AutoCloseable {
    * Returns a condition for the newest version of a key: that it is still the one which had this
    * index, as the member {@code ModifyIndex}; for 0 that there is none.
    */
-  Predicate<Optional<Version>> unchangedSince(Key key, long modifyIndex) {
+  Predicate<Optional<Version>> unchangedSince(String name, long modifyIndex) {
     if (modifyIndex == 0) {
       return newest -> newest.map(Version::deleted).orElse(true);
     }
-    IndexedPart<SortedMap<String, Pair>> now = pairs.read(key.toString());
-    Pair pair = now.data().get(key.toString());
+    IndexedPart<SortedMap<String, Pair>> now = pairs.read(name);
+    Pair pair = now.data().get(name);
     return pair == null || now.index() != modifyIndex
         ? newest -> false
         : newest -> newest.equals(pair.version());
@@ -322,16 +378,48 @@ final class KeyValues implements AutoCloseable {
     return state.shown().isPresent() ? !state.shown().get().deleted() : store.hasRecord(key);
   }
 
-  private void updatePairs(List<Pair> found) {
+  private void updatePairs(List<Pair> found) throws InterruptedException {
     SortedMap<String, Pair> all = new TreeMap<>();
+    Map<Key, String> names = new HashMap<>();
+    String first = defaultProduct;
+    found.sort(
+        Comparator.comparing((Pair pair) -> !pair.key().product().equals(first))
+            .thenComparing(Pair::key));
     for (Pair pair : found) {
-      all.put(pair.key().toString(), pair);
-      all.put(PREFIX + pair.key(), pair);
+      String name = plainName(pair);
+      if (name.isEmpty()) {
+        all.put(pair.key().toString(), pair);
+        all.put(PREFIX + pair.key(), pair);
+      } else {
+        names.put(pair.key(), name);
+        if (isOwn(pair.key().product()) && configuration(path(name)).isEmpty()) {
+          all.putIfAbsent(name, pair);
+        }
+      }
     }
+    plainNames = names;
     Map<String, Object> parts = new HashMap<>(all);
     parts.put(ALL, all);
     parts.put(OWN, own(all));
     pairs.update(all, parts);
+  }
+
+  /** Returns the name of a plain pair; empty for other keys, and while it cannot be read. */
+  private String plainName(Pair pair) throws InterruptedException {
+    String known = plainNames.get(pair.key());
+    if (known != null || !PlainPair.isKey(pair.key()) || pair.version().isEmpty()) {
+      return known == null ? "" : known;
+    }
+    try {
+      return store
+          .content(pair.key(), pair.version().get())
+          .flatMap(content -> PlainPair.of(pair.key(), content))
+          .map(PlainPair::name)
+          .orElse("");
+    } catch (StoreException | UncheckedIOException e) {
+      log.log(Level.DEBUG, String.valueOf(e.getMessage()));
+      return "";
+    }
   }
 
   private SortedMap<String, Pair> own(SortedMap<String, Pair> all) {
@@ -340,9 +428,13 @@ final class KeyValues implements AutoCloseable {
     return own;
   }
 
-  /** Returns the name that a request is about, as {@code PRODUCT/KEY}. */
-  static String path(ServerRequest request) {
-    String path = request.path().substring(PATH.length());
+  /** Returns the name that a request is about. */
+  static String name(ServerRequest request) {
+    return request.path().substring(PATH.length());
+  }
+
+  /** Returns the name of configuration as {@code PRODUCT/KEY}. */
+  static String path(String path) {
     String name = path.startsWith(PREFIX) ? path.substring(PREFIX.length()) : path;
     return name.indexOf('/') < 0 ? path : name; // A product can be called config, too.
   }
@@ -359,7 +451,13 @@ final class KeyValues implements AutoCloseable {
     String name = key.startsWith(PREFIX) ? key.substring(PREFIX.length()) : key;
     int slash = name.indexOf('/');
     Sender sender = request.sender();
-    if (showsKeys && slash > 0 && !isReadable(name.substring(0, slash), sender)) {
+    if (key.isEmpty() && !many) {
+      throw new HttpException(400, "Missing key name; add it to the path, or ?recurse");
+    }
+    if (showsKeys
+        && slash > 0
+        && isProduct(name.substring(0, slash))
+        && !isReadable(name.substring(0, slash), sender)) {
       throw new HttpException(
           403,
           "without api.token, the API only shows the configuration of this node's products; set"
@@ -380,7 +478,7 @@ final class KeyValues implements AutoCloseable {
     SortedMap<String, Pair> shown = request.sender().allowed() ? found : own(found);
     requireReadable(request.sender(), key, many, shown);
     Map<String, String> headers = ConsulApi.headers(now);
-    if (shown.isEmpty()) {
+    if (shown.isEmpty() && !(showsKeys && key.isEmpty() && request.query().containsKey("keys"))) {
       String reason = showsKeys ? "" : "keys are not shown here; set api.kv: on\n";
       return new ServerResponse(404, "application/json", headers, reason.getBytes(UTF_8));
     }
@@ -393,7 +491,7 @@ final class KeyValues implements AutoCloseable {
           AnswerWriter.bytes(out -> AnswerWriter.texts(out, names)));
     }
     if (request.query().containsKey("raw") && !many) {
-      byte[] content = content(shown.values().iterator().next());
+      byte[] content = content(key, shown.values().iterator().next()).value();
       return new ServerResponse(200, "text/plain; charset=utf-8", headers, content);
     }
     return new ServerResponse(
@@ -445,9 +543,15 @@ final class KeyValues implements AutoCloseable {
     char before = '[';
     for (Map.Entry<String, Pair> entry : shown.entrySet()) {
       String changed = Long.toString(pairs.read(entry.getKey()).index());
-      out.ascii(before).ascii("{\"Key\":").quoted(entry.getKey()).ascii(",\"Value\":\"");
-      out.raw(Base64.getEncoder().encode(content(entry.getValue())));
-      out.ascii("\",\"Flags\":0,\"LockIndex\":0,\"CreateIndex\":").ascii(changed);
+      PlainPair pair = content(entry.getKey(), entry.getValue());
+      out.ascii(before).ascii("{\"Key\":").quoted(entry.getKey()).ascii(",\"Value\":");
+      if (pair.value().length == 0) {
+        out.ascii("null");
+      } else {
+        out.ascii('"').raw(Base64.getEncoder().encode(pair.value())).ascii('"');
+      }
+      out.ascii(",\"Flags\":").ascii(Long.toUnsignedString(pair.flags()));
+      out.ascii(",\"LockIndex\":0,\"CreateIndex\":").ascii(changed);
       out.ascii(",\"ModifyIndex\":").ascii(changed).ascii('}');
       before = ',';
       if (out.length() > MAX_ANSWER_BYTES) {
@@ -457,12 +561,19 @@ final class KeyValues implements AutoCloseable {
     out.ascii(']');
   }
 
-  /** Returns the content as it is in the file; fails if it cannot be read now. */
-  private byte[] content(Pair pair) {
+  /** Returns a plain pair, or a content as it is in the file; fails if it cannot be read now. */
+  private PlainPair content(String name, Pair pair) {
     try {
       Optional<JsonObject> content = store.content(pair.key(), pair.version().orElseThrow());
       if (content.isPresent()) {
-        return content.get().indented(Update.MAX_FILE_BYTES).toByteArray();
+        Optional<PlainPair> plain =
+            PlainPair.isKey(pair.key())
+                ? PlainPair.of(pair.key(), content.get())
+                : Optional.empty();
+        return plain.orElseGet(
+            () ->
+                new PlainPair(
+                    name, content.get().indented(Update.MAX_FILE_BYTES).toByteArray(), 0));
       }
       changed(); // Another process has just replaced it.
       throw new HttpException(500, pair.key() + " is changing; try again");
@@ -473,8 +584,6 @@ final class KeyValues implements AutoCloseable {
       throw unreadable(pair.key().toString());
     }
   }
-
-  /** Returns the number of queries that wait. */
 
   /** Ends the thread and the wait of all queries. */
   @Override

@@ -51,8 +51,20 @@ final class KeyWriter implements AutoCloseable {
   /** Answers {@code PUT /v1/kv/KEY}. */
   CompletionStage<ServerResponse> put(ServerRequest request) {
     requireSupported(request);
-    Key key = key(KeyValues.path(request));
-    Predicate<Optional<Version>> condition = condition(request, key);
+    String name = KeyValues.name(request);
+    long flags = flags(request);
+    Optional<Key> configuration = keys.configuration(KeyValues.path(name));
+    if (configuration.isEmpty()) {
+      JsonObject content = new PlainPair(name, request.body(), flags).content();
+      return write(List.of(plainKey(name)), Optional.of(content), condition(request, name));
+    }
+    Key key = configuration.get();
+    if (flags != 0) {
+      throw new HttpException(
+          400,
+          "flags are not kept for the configuration of a product; write them into the JSON object");
+    }
+    Predicate<Optional<Version>> condition = condition(request, key.toString());
     JsonObject value = value(key, request.body());
     return write(
         List.of(key),
@@ -91,15 +103,22 @@ final class KeyWriter implements AutoCloseable {
   /** Answers {@code DELETE /v1/kv/KEY}. */
   CompletionStage<ServerResponse> delete(ServerRequest request) {
     requireSupported(request);
-    String path = KeyValues.path(request);
+    String name = KeyValues.name(request);
+    String path = KeyValues.path(name);
     if (!request.query().containsKey("recurse")) {
-      Key key = key(path);
-      return write(List.of(key), Optional.empty(), condition(request, key));
+      Optional<Key> key = keys.configuration(path);
+      return write(
+          List.of(key.orElseGet(() -> plainKey(name))),
+          Optional.empty(),
+          condition(request, key.map(Key::toString).orElse(name)));
     }
-    if (path.indexOf('/') < 0) {
-      throw new HttpException(400, "name the product whose keys are deleted, as shop/");
+    List<Key> all = keys.below(name);
+    if (path.indexOf('/') < 0 || name.equals("config/")) {
+      if (name.isEmpty() || !all.stream().allMatch(PlainPair::isKey)) {
+        throw new HttpException(400, "name the product whose keys are deleted, as shop/");
+      }
     }
-    return write(keys.below(path), Optional.empty(), newest -> true);
+    return write(all, Optional.empty(), newest -> true);
   }
 
   private void requireSupported(ServerRequest request) {
@@ -110,21 +129,31 @@ final class KeyWriter implements AutoCloseable {
         throw new HttpException(501, lock + ": there are no sessions and locks; ?cas=N works");
       }
     }
-    if (!List.of("", "0").contains(request.parameter("flags").orElse(""))) {
-      throw new HttpException(400, "flags are not kept; write them into the JSON object");
+  }
+
+  private static long flags(ServerRequest request) {
+    String flags = request.parameter("flags").orElse("");
+    try {
+      return flags.isEmpty() ? 0 : Long.parseUnsignedLong(flags);
+    } catch (NumberFormatException e) {
+      throw new HttpException(400, "Invalid flags; send a number from 0 to 2^64-1");
     }
   }
 
-  private static Key key(String path) {
-    try {
-      return Key.parse(path);
-    } catch (RejectedException e) {
-      throw new HttpException(400, e.reason() + "; write for example /v1/kv/shop/db");
+  private Key plainKey(String name) {
+    if (!PlainPair.isName(name)) {
+      throw new HttpException(
+          400,
+          name.isEmpty()
+              ? "Missing key name; add it to the path"
+              : "a key has at most %d characters, and no slash at its start"
+                  .formatted(PlainPair.MAX_NAME));
     }
+    return keys.plainKey(name);
   }
 
   /** Returns what the newest version must be like, as the parameter {@code cas} says. */
-  private Predicate<Optional<Version>> condition(ServerRequest request, Key key) {
+  private Predicate<Optional<Version>> condition(ServerRequest request, String name) {
     Optional<String> index = request.parameter("cas");
     if (index.isEmpty()) {
       return newest -> true;
@@ -133,7 +162,7 @@ final class KeyWriter implements AutoCloseable {
       throw new HttpException(
           400, "Invalid cas; send the ModifyIndex of the key, or 0 for a new one");
     }
-    return keys.unchangedSince(key, Long.parseLong(index.get()));
+    return keys.unchangedSince(name, Long.parseLong(index.get()));
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // The inner one is the answer.

@@ -13,6 +13,7 @@ import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.http.HttpServer;
+import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testing.RecordingLog;
 import java.io.IOException;
@@ -62,6 +63,7 @@ class KeyWriterTest {
     replica.keep("shop");
     keys = new KeyValues(new ConfigIndex(store, Clock.systemUTC()), true, Runnable::run, log);
     keys.products(Set.of("shop"), List.of("shop"), Set.of());
+    keys.cluster(Set.of("shop", "blog"), "shop");
     keys.publisher(() -> new LocalPublisher(replica, new Nobody(), UnaryOperator.identity()));
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server = new HttpServer(new HttpServer.Options(anyPort, Optional.of(TOKEN), 100), log);
@@ -169,6 +171,38 @@ class KeyWriterTest {
   }
 
   @Test
+  void keepsAnyValueUnderANameThatIsNoConfiguration() throws Exception {
+    assertThat(send("GET", "?keys", "").body()).isEqualTo("[]");
+    assertThat(put("shop/db", "{}")).isEqualTo("true");
+    for (String name : List.of("a", "fabio/config", "config/app/data", "shop/a/b", "%C3%A4%20x/")) {
+      assertThat(put(name + "?cas=0&flags=18446744073709551615", " a: 1\n")).isEqualTo("true");
+      assertThat(send("GET", name + "?raw", "").body()).isEqualTo(" a: 1\n");
+      assertThat(send("GET", name, "").body()).contains("\"Flags\":18446744073709551615");
+      assertThat(put(name + "?cas=1", "")).isEqualTo("false");
+      assertThat(put(name + "?cas=" + modifyIndex(name), "")).isEqualTo("true");
+      assertThat(send("GET", name, "").body()).contains("\"Value\":null");
+    }
+    assertThat(send("DELETE", "s?recurse", "").statusCode()).isEqualTo(400);
+    assertThat(send("DELETE", "config/?recurse", "").statusCode()).isEqualTo(400);
+    for (String path : List.of("a", "fab?recurse", "config/app/?recurse")) {
+      assertThat(send("DELETE", path, "").body()).isEqualTo("true");
+    }
+    assertThat(JsonValue.parse(send("GET", "?keys", "").body()).asArray().elements())
+        .extracting(JsonValue::asText)
+        .containsExactly("config/shop/db", "shop/a/b", "shop/db", "ä x/");
+  }
+
+  @Test
+  void aPlainPairHasAnyBytesAndOnlyItsOwnName() {
+    byte[] bytes = {0, -1, 'a'};
+    JsonObject content = new PlainPair("a", bytes, 0).content();
+    assertThat(PlainPair.of(PlainPair.key("shop", "a"), content).orElseThrow().value())
+        .isEqualTo(bytes);
+    assertThat(PlainPair.of(PlainPair.key("shop", "b"), content)).isEmpty();
+    assertThat(PlainPair.of(PlainPair.key("shop", "a"), content.without("base64"))).isEmpty();
+  }
+
+  @Test
   void keepsTheVersionOfAChangedFile() throws Exception {
     assertThat(put("shop/db", "{'a': 1}")).isEqualTo("true");
     assertThat(put("shop/db", "{'_version': 1, 'a': 2}")).isEqualTo("true");
@@ -187,8 +221,9 @@ class KeyWriterTest {
         .isEqualTo("400 shop/db: /key has what SOPS has encrypted (run sops -d)\n");
     assertThat(put("shop/db", "{'port': 1}"))
         .isEqualTo("400 shop/db is rejected: port is not allowed\n");
-    assertThat(put("db", "{}")).startsWith("400 not PRODUCT/KEY");
-    assertThat(put("shop/a/b", "{}")).startsWith("400 ");
+    assertThat(put("", "{}")).startsWith("400 Missing key name");
+    assertThat(put("a".repeat(600), "{}")).startsWith("400 a key has at most 512");
+    assertThat(put("a?flags=-1", "")).startsWith("400 Invalid flags");
     assertThat(put("blog/db", "{}"))
         .startsWith("400 blog/db is rejected: this node does not keep ")
         .contains("blog");

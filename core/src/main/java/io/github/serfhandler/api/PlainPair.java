@@ -1,0 +1,82 @@
+package io.github.serfhandler.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.Sha256;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * A key-value pair of Consul's clients whose name is not {@code PRODUCT/KEY}, with any bytes as its
+ * value. It is kept as configuration of the node's product, under a key with the hash of its name:
+ * so the name never reaches a file name or a message. Immutable.
+ *
+ * <pre>{@code
+ * shop/kv.3b1c…: {"key": "fabio/config", "text": "route add …", "flags": "42"}
+ * }</pre>
+ *
+ * @param flags a number of 64 bits without a sign
+ */
+@SuppressWarnings("ArrayRecordComponent") // Pairs are never compared.
+record PlainPair(String name, byte[] value, long flags) {
+  /** The longest name, in characters; all names are in memory. */
+  static final int MAX_NAME = 512;
+
+  private static final String PREFIX = "kv.";
+  private static final int HASH_BYTES = 16;
+  private static final Pattern KEY = Pattern.compile("kv\\.[0-9a-f]{32}");
+
+  /** Returns the key under which a product keeps a name. */
+  static Key key(String product, String name) {
+    return new Key(
+        product, PREFIX + HexFormat.of().formatHex(Sha256.of(name.getBytes(UTF_8)), 0, HASH_BYTES));
+  }
+
+  /** Returns whether a key has the form of {@link #key}. */
+  static boolean isKey(Key key) {
+    return KEY.matcher(key.name()).matches();
+  }
+
+  static boolean isName(String name) {
+    return !name.isEmpty() && !name.startsWith("/") && name.length() <= MAX_NAME;
+  }
+
+  /** Returns what {@link #of} reads. */
+  JsonObject content() {
+    JsonObject.Builder content = JsonObject.builder().put("key", name);
+    String text = new String(value, UTF_8);
+    if (Arrays.equals(text.getBytes(UTF_8), value)) {
+      content.put("text", text);
+    } else {
+      content.put("base64", Base64.getEncoder().encodeToString(value));
+    }
+    return flags == 0
+        ? content.build()
+        : content.put("flags", Long.toUnsignedString(flags)).build();
+  }
+
+  /** Reads the content of a key; empty if somebody has published something else there. */
+  static Optional<PlainPair> of(Key key, JsonObject content) {
+    try {
+      String name = content.required("key").asText();
+      byte[] value =
+          content.member("text").isPresent()
+              ? content.required("text").asText().getBytes(UTF_8)
+              : Base64.getDecoder().decode(content.required("base64").asText());
+      long flags =
+          Long.parseUnsignedLong(content.member("flags").map(JsonValue::asText).orElse("0"));
+      return isName(name) && key.equals(key(key.product(), name))
+          ? Optional.of(new PlainPair(name, value, flags))
+          : Optional.empty();
+    } catch (JsonException | IllegalArgumentException e) {
+      return Optional.empty();
+    }
+  }
+}
