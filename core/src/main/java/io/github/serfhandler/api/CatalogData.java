@@ -214,7 +214,10 @@ final class CatalogData {
       if (listed.isEmpty()) {
         entries.add(new ServiceEntry(node, name, instance, source, null, weights, passes, note));
       }
+      boolean hasLabels = listed.stream().anyMatch(one -> !one.labels().isEmpty());
       for (Listing.Entry one : listed) {
+        ServiceRegistration own =
+            hasLabels ? source.with(source.metadata().with(one.labels())) : source;
         // Workers without a port are one instance, which is in use while one of them works.
         boolean failsAlone =
             listed.size() > 1
@@ -226,7 +229,7 @@ final class CatalogData {
                 node,
                 hasName ? one.name() : name,
                 instance,
-                source,
+                own,
                 withUniqueId(one, instance),
                 weights,
                 passes && !failsAlone,
@@ -251,12 +254,7 @@ final class CatalogData {
                 .id()
                 .equals(
                     ServiceEntry.id(node.name(), node.addr(), name, other.port(), other.addr()))) {
-          return new Listing.Entry(
-              entry.id() + ":registered",
-              entry.name(),
-              entry.hasAddress(),
-              entry.checks(),
-              entry.unused());
+          return entry.withId(entry.id() + ":registered");
         }
       }
     }

@@ -72,6 +72,11 @@ public record InstanceMetadata(
     this(labels, taggedAddresses, weights, isWarning, Listing.NONE);
   }
 
+  /** Returns the same with other tags and metadata. */
+  public InstanceMetadata with(ServiceMetadata others) {
+    return new InstanceMetadata(others, taggedAddresses, weights, isWarning, listing);
+  }
+
   /** Returns the same with another listing. */
   public InstanceMetadata with(Listing other) {
     return listing.equals(other)

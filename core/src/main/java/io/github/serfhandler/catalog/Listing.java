@@ -37,11 +37,23 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
    * @param name as it was sent if that is no {@linkplain NameRules legal name}; otherwise empty
    * @param hasAddress whether it has named an IP address
    * @param unused its members that change nothing, for clients that read them
+   * @param labels its own tags and metadata, if there are several entries: the instance has those
+   *     of all
    */
   public record Entry(
-      String id, String name, boolean hasAddress, List<Check> checks, JsonObject unused) {
+      String id,
+      String name,
+      boolean hasAddress,
+      List<Check> checks,
+      JsonObject unused,
+      ServiceMetadata labels) {
     public Entry {
       checks = List.copyOf(checks);
+    }
+
+    /** Returns the same with another ID. */
+    public Entry withId(String other) {
+      return new Entry(other, name, hasAddress, checks, unused, labels);
     }
   }
 
@@ -130,6 +142,9 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
   private static JsonObject json(Entry entry) {
     JsonObject.Builder json = JsonObject.builder().put("id", entry.id);
     put(json, "name", entry.name);
+    if (!entry.labels.isEmpty()) {
+      entry.labels.content().members().forEach(json::put);
+    }
     if (entry.hasAddress) {
       json.put("address", true);
     }
@@ -164,7 +179,8 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
               text(entry, "name"),
               isSet(entry, "address"),
               withIds(entry, "checks", MAX_CHECKS).stream().map(Listing::check).toList(),
-              unused(entry)));
+              unused(entry),
+              ServiceMetadata.of(entry)));
     }
     boolean isInMaintenance = isSet(content, "maintenance");
     return entries.isEmpty() && !isInMaintenance ? NONE : new Listing(entries, isInMaintenance);

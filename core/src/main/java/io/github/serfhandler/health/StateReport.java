@@ -2,6 +2,7 @@ package io.github.serfhandler.health;
 
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.Listing;
+import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.health.DrainedServices.Drain;
@@ -287,7 +288,7 @@ record StateReport(
               new Listing(
                   listed.stream()
                       .filter(one -> !one.service.hasDerivedId())
-                      .map(this::entry)
+                      .map(one -> entry(one, /* hasLabels= */ listed.size() > 1))
                       .toList(),
                   isDown && drains.isInMaintenance(worst.inCatalog(), owner));
           RecordedService service =
@@ -322,7 +323,7 @@ record StateReport(
   /**
    * Returns a service with all checks that count for it, as the catalog of other nodes lists it.
    */
-  private Listing.Entry entry(Registration one) {
+  private Listing.Entry entry(Registration one, boolean hasLabels) {
     List<Listing.Check> checks = new ArrayList<>();
     drains.nodeCheck(/* withApplications= */ one.isOpen()).ifPresent(checks::add);
     for (Registration node : nodes) {
@@ -333,12 +334,16 @@ record StateReport(
     drains.check(one).ifPresent(checks::add);
     one.checks.states().forEach(check -> checks.add(listed(check, /* isOfNode= */ false)));
     ServiceDetails details = one.service.details();
+    boolean mayDescribe = registrations.mayDescribe(one);
     return new Listing.Entry(
         one.id(),
         details.name(),
         Addresses.parse(details.address()) != null,
         checks,
-        registrations.mayDescribe(one) ? details.unused() : JsonObject.EMPTY);
+        mayDescribe ? details.unused() : JsonObject.EMPTY,
+        mayDescribe && hasLabels
+            ? new ServiceMetadata(one.service.tags(), one.service.meta())
+            : ServiceMetadata.NONE);
   }
 
   private static Listing.Check listed(CheckState state, boolean isOfNode) {

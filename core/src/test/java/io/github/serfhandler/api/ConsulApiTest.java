@@ -414,7 +414,13 @@ class ConsulApiTest {
   }
 
   private static Listing.Entry entry(String id, String name, Check... checks) {
-    return new Listing.Entry(id, name, false, List.of(checks), JsonObject.EMPTY);
+    return new Listing.Entry(
+        id,
+        name,
+        false,
+        List.of(checks),
+        JsonObject.EMPTY,
+        new ServiceMetadata(List.of(id), Map.of()));
   }
 
   private static Check ttl(String id, String status) {
@@ -494,6 +500,7 @@ class ConsulApiTest {
             entry("a", "", ttl("a", "critical")), entry("test1:db:1", "", ttl("b", "passing"))));
     assertThat(json("/v1/catalog/node/test1").required("Services").asObject().size()).isEqualTo(3);
     assertThat(json("/v1/health/service/job?passing").asArray().size()).isEqualTo(1);
+    assertThat(texts(json("/v1/catalog/service/job?tag=a"), "ServiceID")).containsExactly("a");
   }
 
   @Test

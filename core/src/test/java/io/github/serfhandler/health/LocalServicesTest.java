@@ -1032,6 +1032,20 @@ class LocalServicesTest {
   }
 
   @Test
+  void workersWithoutAPortKeepTheirOwnTags(@TempDir Path folder) {
+    try (ToldServices told = new ToldServices(services, folder)) {
+      for (String id : List.of("a", "b")) {
+        services.register(
+            new LocalService(id, "shop", "job", 0, null, List.of(id), Map.of(), List.of(), false));
+      }
+      assertThat(plan(EMPTY)).containsEntry("svc", "shop/job");
+      assertThat(told.all().get(0).metadata().listing().entries())
+          .extracting(one -> one.labels().tags())
+          .containsExactly(List.of("a"), List.of("b"));
+    }
+  }
+
+  @Test
   void onlyTheMaintenanceOfTheApiCountsForTheLastInstances(@TempDir Path folder) {
     try (ToldServices told = new ToldServices(services, folder)) {
       ServiceTags present = EMPTY.with("svc", "shop/db:1");
