@@ -24,10 +24,10 @@ import org.junit.jupiter.params.provider.MethodSource;
  * divided network, nodes that restart, leave, return and join, and older versions. In the end all
  * nodes must show what each one runs.
  *
- * <p>For more nodes, here with three seeds of half a minute each: {@code _JAVA_OPTIONS=-Xmx4g mvn
- * -q -pl core -am test -Dtest=RecordSimulationTest -Dsurefire.failIfNoSpecifiedTests=false
- * -Dnodes=100 -Dseeds=3}. The time grows with the square of the nodes; {@code -Dsteps=20} shortens
- * it.
+ * <p>The time grows with the square of the nodes. For 1,000, at six minutes a seed: {@code
+ * _JAVA_OPTIONS='-Xmx10g -XX:TieredStopAtLevel=4' mvn -q -pl core -am test
+ * -Dtest=RecordSimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dnodes=1000 -Dseeds=2
+ * -Dsteps=20 -Dminutes=5}.
  */
 class RecordSimulationTest {
   private static final int NODES = Integer.getInteger("nodes", 6);
