@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.serfhandler.config.Authorship;
+import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.sync.PeerClient.RemoteKey;
@@ -210,6 +212,18 @@ class PeerServerTest {
             .isInstanceOf(PeerException.class);
         answered.join();
       }
+    }
+  }
+
+  @Test
+  void passesOnWhoHasPublishedAndWhy() throws InterruptedException {
+    Authorship author = new Authorship("alice@web1", "a new password");
+    node.store(update("db", 2, 10).with(author));
+    try (PeerServer server = node.serve()) {
+      RemoteKey key = new RemoteKey("db", Version.ofDeletion(2), 0, Optional.empty());
+      assertThat(client.updates(server.address(), "shop", List.of(key)))
+          .extracting(Update::authorship)
+          .containsExactly(author);
     }
   }
 }
