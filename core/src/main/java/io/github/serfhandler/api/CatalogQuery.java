@@ -23,7 +23,6 @@ import java.util.stream.Collectors;
 final class CatalogQuery {
   private static final Set<String> YES = Set.of("", "1", "t", "T", "true", "True", "TRUE");
   private static final Set<String> NO = Set.of("0", "f", "F", "false", "False", "FALSE");
-  private static final Set<String> STATES = Set.of("any", "passing", "warning", "critical");
 
   private final CatalogData data;
   private final ServerRequest request;
@@ -195,9 +194,6 @@ final class CatalogQuery {
   /** Returns the checks with the state in the path. */
   List<CheckEntry> stateChecks() {
     String state = name(request);
-    if (!STATES.contains(state)) {
-      throw new HttpException(400, "Invalid state; use any, passing, warning or critical");
-    }
     return checks(/* withUnchecked= */ true).stream()
         .filter(one -> state.equals("any") || state.equals(one.status()))
         .toList();

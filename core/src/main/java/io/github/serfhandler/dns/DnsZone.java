@@ -272,14 +272,15 @@ final class DnsZone {
       max = Math.max(max, instance.source().weights().max());
     }
     int factor = max <= ServiceRegistration.MAX_WEIGHT ? WEIGHT_FACTOR : MAX_WEIGHT / max;
+    boolean hasPorts = instances.stream().anyMatch(instance -> instance.port() > 0);
     Map<InetAddress, Data> addresses = new HashMap<>();
     Map<Record, Data> servers = new HashMap<>(); // Two nodes can share a virtual address.
     List<ServiceNames.Entry> entries = new ArrayList<>(instances.size());
     for (Instance instance : instances) {
-      addReverse(snapshot, instance);
+      addReverse(instance);
       InstanceMetadata metadata = instance.source().metadata();
       int weight = factor * instance.source().weights().now(metadata);
-      Name target = instance.port() == 0 ? null : target(snapshot, instance);
+      Name target = instance.port() == 0 && hasPorts ? null : target(snapshot, instance);
       entries.add(
           new ServiceNames.Entry(
               metadata.labels().tags(),
@@ -310,12 +311,11 @@ final class DnsZone {
   }
 
   /** Names the service of an address that no node has. */
-  private void addReverse(Snapshot snapshot, Instance instance) {
+  private void addReverse(Instance instance) {
     ServiceRegistration source = instance.source();
     if (source.addr() != null) {
       Name reverse = ReverseMap.fromAddress(instance.addr());
-      boolean isFirst = source.product().equals(snapshot.defaultProduct().orElse(""));
-      Name service = name(source.service() + ".service" + (isFirst ? "" : "." + source.product()));
+      Name service = name(source.service() + ".service." + source.product());
       if (service != null && !records.containsKey(reverse)) {
         add(reverse, new PTRRecord(reverse, DClass.IN, nodeTtl, service));
       }

@@ -26,7 +26,7 @@ final class ServiceNames {
    * The records of one instance. Immutable.
    *
    * @param tags what its names may begin with
-   * @param srv null if it has no port
+   * @param srv null if it has no port, unlike other instances
    * @param hasLoad whether clients should use it, which only SRV records can tell
    */
   record Entry(

@@ -138,12 +138,13 @@ final class Drains {
 
   /** Returns the check that stands for a drain of a service itself, and not of its node. */
   Optional<Listing.Check> check(Registration service) {
+    Drain ofApplications = drained.drains().get(LocalServices.APPLICATIONS); // Also names each one.
     return drained
         .of(
             service.inCatalog(),
             service.owner(),
             registrations.products(),
-            (entry, drain) -> !entry.equals(LocalServices.ALL))
+            (entry, drain) -> !entry.equals(LocalServices.ALL) && !drain.equals(ofApplications))
         .map(drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.toString()));
   }
 

@@ -525,6 +525,7 @@ class ConsulApiTest {
   @Test
   void answersAsConsulWhereANameIsMissingOrUnknown() throws Exception {
     show(snapshot(TEST1));
+    assertThat(get("/v1/health/state/unknown").body()).isEqualTo("[]");
     assertThat(get("/v1/catalog/node-services/none").body())
         .isEqualTo("{\"Node\":null,\"Services\":null}");
     for (String path :
@@ -838,7 +839,6 @@ class ConsulApiTest {
     "/v1/catalog/services?wait=5, 400",
     "/v1/catalog/services?wait=5mx, 400",
     "/v1/health/service/web?passing=maybe, 400",
-    "/v1/health/state/unknown, 400",
     "/v1/catalog/services?dc=none, 500",
     "/v1/status/leader?dc=none, 500",
     "/v1/session/list, 501",

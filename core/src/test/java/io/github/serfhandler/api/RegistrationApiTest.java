@@ -445,6 +445,13 @@ class RegistrationApiTest {
   }
 
   @Test
+  void showsTheMaintenanceOfAllApplicationsAsThatOfTheNode() throws Exception {
+    put("service/register", "{'Name':'web','Port':80}");
+    put("maintenance?enable=true", "");
+    assertThat(get("checks").asObject().members()).containsOnlyKeys("_node_maintenance");
+  }
+
+  @Test
   void showsAnyNameAsItWasSentAndAnnouncesALegalOne() throws Exception {
     put("service/register", "{'Name':'../My App: ä','ID':'a','Port':80}");
     assertThat(only().name()).matches("my-app-[0-9a-f]{10}");

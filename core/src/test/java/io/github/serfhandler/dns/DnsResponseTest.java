@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.InstanceMetadata.Weights;
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.Snapshot;
@@ -147,7 +148,7 @@ class DnsResponseTest {
     "db.service.shop.serf,                 SRV,  1 25600 5432 0a090001.addr.serf.",
     "0a090001.addr.serf,                   A,    10.9.0.1",
     "0a090002.addr.shop.serf,              A,    10.9.0.2",
-    "1.0.9.10.in-addr.arpa,                PTR,  db.service.serf.",
+    "1.0.9.10.in-addr.arpa,                PTR,  db.service.shop.serf.",
     "odd.service.shop.serf,                SRV,  1 25600 1 0a000005.addr.serf.",
     "test1.node.serf,                      A,    10.0.0.1",
     "other.example.org.node.serf,          A,    10.0.0.4",
@@ -462,6 +463,18 @@ class DnsResponseTest {
     assertThat(Name.fromString(name).length()).isBetween((short) 250, (short) 255);
 
     assertThat(ask(name, Type.A).getRcode()).isEqualTo(Rcode.NXDOMAIN);
+  }
+
+  @Test
+  void hasPortZeroOnlyIfNoInstanceHasAPortAndFindsAnyRegisteredName() throws IOException {
+    String legal = NameRules.legalFor("-job");
+    DnsZone zone =
+        zone(member("a", "10.0.0.1", MemberStatus.ALIVE, "svc=shop/web,shop/web:1,shop/" + legal));
+
+    assertThat(data(ask(zone, query("-job.service.shop.serf.", Type.SRV), false), Section.ANSWER))
+        .containsExactly("1 25600 0 a.node.serf.");
+    assertThat(data(ask(zone, query("web.service.shop.serf.", Type.SRV), false), Section.ANSWER))
+        .containsExactly("1 25600 1 a.node.serf.");
   }
 
   @Test
