@@ -75,8 +75,8 @@ import java.util.regex.Pattern;
  *     reason
  *   <tr><td>until the timeout none of its users reaches it, so that the next node would be no
  *     better <td>1 and the reason
- *   <tr><td>the same in a unit, but it does not listen yet: without a check, nobody knows whether
- *     it still starts <td>0 and a warning
+ *   <tr><td>the same in a unit, unless it listens on loopback alone: it may still start, and the
+ *     word of other nodes must not stop it <td>0 and a warning
  *   <tr><td>systemd has started the application by itself, at boot or after a crash. Nobody waits
  *     for an answer, which could only stop the application again <td>0 at once
  * </table>
@@ -412,20 +412,21 @@ final class DrainCommands {
     boolean wouldBeStopped = UnitCommand.isInUnit(System.getenv());
     for (Instance instance : instances) {
       String failure = UsersVerdict.failure(instance, uses, open);
-      if (!failure.isEmpty() && (!wouldBeStopped || listens(instance))) {
+      if (!failure.isEmpty() && (!wouldBeStopped || listensOnLoopbackAlone(instance))) {
         return failure;
       }
     }
     return "";
   }
 
-  /** Returns whether an instance of this node takes connections, if only from this machine. */
-  private static boolean listens(Instance instance) {
+  /** Returns whether this node itself sees why no other can reach one of its instances. */
+  static boolean listensOnLoopbackAlone(Instance instance) {
     Map<InetAddress, InetSocketAddress> places = new HashMap<>();
     for (InetAddress address : List.of(instance.addr(), InetAddress.getLoopbackAddress())) {
       places.put(address, new InetSocketAddress(address, instance.port()));
     }
-    return Connections.failures(places, MAX_PAUSE).size() < places.size();
+    return places.size() > 1
+        && Connections.failures(places, MAX_PAUSE).keySet().equals(Set.of(instance.addr()));
   }
 
   private void warnNotUsed(String name, String reason) {

@@ -3,6 +3,10 @@ package io.github.serfhandler.app.commands;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Instance;
+import java.net.ServerSocket;
+import java.net.InetAddress;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
@@ -219,6 +223,22 @@ class LocalServiceCommandsTest {
     // Without an agent, nothing is known.
     writeCheck("critical", "9999-01-01T00:00:00Z");
     assertThat(succeeds("shop/api")).contains(NO_AGENT);
+  }
+
+  /** Only then does the word of its users stop the application of a unit: they may lie. */
+  @Test
+  void seesWhetherAnInstanceListensOnLoopbackAlone() throws IOException {
+    InetAddress node = InetAddress.getByName("127.0.0.2");
+    for (String bound : List.of("127.0.0.1", "127.0.0.2", "0.0.0.0", "127.0.0.3")) {
+      try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getByName(bound))) {
+        int port = server.getLocalPort();
+        Instance instance =
+            new Instance("web1", node, port, new ServiceRegistration("shop", "web", port));
+        assertThat(DrainCommands.listensOnLoopbackAlone(instance))
+            .as(bound)
+            .isEqualTo(bound.equals("127.0.0.1"));
+      }
+    }
   }
 
   @Test

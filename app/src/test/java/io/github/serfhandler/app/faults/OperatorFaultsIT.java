@@ -306,11 +306,15 @@ class OperatorFaultsIT {
                   String line = "critical: lb1: HAProxy reaches 0 of 3 instances of shop/web";
                   assertThat(admin1.command("services").err()).startsWith(line);
                   assertThat(admin1.command("why", "shop/web").out()).startsWith(line);
-                  Unit web = operated.server(operated.web(2));
-                  PackagedProgram back =
-                      web2.commandOf(web, "undrain", "shop/web", "--wait", "--timeout=5s");
-                  assertThat(back.status()).as(back.err()).isEqualTo(1);
+                  String[] undrain = {"undrain", "shop/web", "--wait", "--timeout=5s"};
+                  Output back = web2.command(undrain);
+                  assertThat(back.status()).as(back.toString()).isEqualTo(1);
                   assertThat(back.err()).contains("lb1 does not reach shop/web", "firewall");
+                  // The word of another node stops no application.
+                  PackagedProgram inUnit =
+                      web2.commandOf(operated.server(operated.web(2)), undrain);
+                  assertThat(inUnit.status()).as(inUnit.err()).isZero();
+                  assertThat(inUnit.err()).contains("lb1: it does not reach shop/web");
                 }),
         () -> fleet.webs().forEach(web -> web.host().dropNothing()));
   }
