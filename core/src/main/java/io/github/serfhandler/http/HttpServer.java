@@ -208,7 +208,9 @@ public final class HttpServer implements AutoCloseable {
     // Clients of Consul encode the slashes in names of keys. Only the decoded path is used.
     http.setUriCompliance(
         UriCompliance.DEFAULT.with(
-            "encoded slashes", UriCompliance.Violation.AMBIGUOUS_PATH_SEPARATOR));
+            "encoded slashes and percent signs",
+            UriCompliance.Violation.AMBIGUOUS_PATH_SEPARATOR,
+            UriCompliance.Violation.AMBIGUOUS_PATH_ENCODING));
     ConnectionFactory plain = new HttpConnectionFactory(http);
     ConnectionFactory[] protocols = {plain};
     if (options.tls().isPresent()) {

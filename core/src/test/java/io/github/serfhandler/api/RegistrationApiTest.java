@@ -452,6 +452,13 @@ class RegistrationApiTest {
   }
 
   @Test
+  void findsAnIdWithAPercentSign() throws Exception {
+    put("service/register", "{'Name':'web','ID':'fe80::1%eth0','Check':{'TTL':'9s'}}");
+    put("check/pass/service:fe80::1%25eth0", "");
+    put("service/deregister/fe80::1%25eth0", "");
+  }
+
+  @Test
   void showsAnyNameAsItWasSentAndAnnouncesALegalOne() throws Exception {
     put("service/register", "{'Name':'../My App: ä','ID':'a','Port':80}");
     assertThat(only().name()).matches("my-app-[0-9a-f]{10}");
