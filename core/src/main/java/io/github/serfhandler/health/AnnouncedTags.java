@@ -7,6 +7,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.OwnFile;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,6 +49,11 @@ final class AnnouncedTags {
 
   /** The same with those that have no space there. */
   private List<ServiceRegistration> known = List.of();
+
+  /** The entries in the last snapshot, and those of them that serf-handler had added. */
+  private List<String> seen = List.of();
+
+  private final Set<String> withdrawn = new HashSet<>();
 
   /**
    * Creates it for tags that are not known yet.
@@ -148,8 +154,23 @@ final class AnnouncedTags {
     }
   }
 
+  /** Takes the tags of a snapshot, which can be older than those of Serf. */
+  void see(ServiceTags snapshot) {
+    seen = snapshot.entries(ServiceTags.SVC);
+    withdrawn.retainAll(seen);
+  }
+
+  /** Returns the entries of serf-handler in any tags that a plan can be made of. */
+  Set<String> ownOrWithdrawn() {
+    Set<String> all = new HashSet<>(own.services());
+    all.addAll(withdrawn);
+    return all;
+  }
+
   /** Remembers what is added, before the tags are set. */
   void set(TagPlan plan) {
+    withdrawn.addAll(own.services());
+    withdrawn.retainAll(seen);
     keep(plan.own());
     // Others may ask for reasons before the next pass.
     setAnnounced(plan.tags().node());

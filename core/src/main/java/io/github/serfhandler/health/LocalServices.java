@@ -742,6 +742,12 @@ public final class LocalServices {
    * states of checks without a result.
    */
   public synchronized void adopt(ServiceTags present) {
+    tags.see(present);
+    read(present);
+  }
+
+  @GuardedBy("this")
+  private void read(ServiceTags present) {
     boolean isFirst = !tags.isKnown();
     // Without a monitor, the file may be that of another process.
     tags.read(present, /* keeps= */ registrations.checks.isMonitored());
@@ -798,7 +804,7 @@ public final class LocalServices {
     isUnrecorded = false;
     recordedAt = now;
     StateReport report = report();
-    String hash = exchange.update(report.recorded(plan.tags(), states(report), exchange));
+    String hash = exchange.update(report.recorded(plan, states(report), exchange));
     hasNews |= !hash.equals(told);
     told = hash;
   }
@@ -842,7 +848,7 @@ public final class LocalServices {
       String hash =
           Node.encodedSize(planned.tags().all()) > Node.MAX_TAG_BYTES
               ? exchange.end()
-              : exchange.update(report.recorded(planned.tags(), states, exchange));
+              : exchange.update(report.recorded(planned, states, exchange));
       next = hash.isEmpty() ? null : planned.withRecord(hash);
     }
     if (next == null) {
@@ -892,7 +898,7 @@ public final class LocalServices {
 
   /** Returns the next tags, and remembers first what will be added. */
   synchronized ServiceTags next(ServiceTags present) {
-    adopt(present);
+    read(present);
     TagPlan next = plan(present);
     hasNewSettings = false;
     tags.set(next);
@@ -925,6 +931,14 @@ public final class LocalServices {
   /** Returns the services whose checks do not count, since others announce them in the tags. */
   synchronized List<String> shadowed() {
     return tags.withoutCountingChecks();
+  }
+
+  /** Returns the services that are not announced as their host names have no address. */
+  synchronized List<String> unresolved() {
+    return registrations.all().stream()
+        .filter(Registration::isUnresolved)
+        .map(one -> one.name() + " at " + one.service.details().address())
+        .toList();
   }
 
   /** Returns the services whose checks do not count, since the settings name them without any. */

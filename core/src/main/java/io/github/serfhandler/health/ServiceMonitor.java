@@ -294,6 +294,13 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
               .because("registered by the application; the settings name it without checks")
               .fix("add the checks to the settings, or remove the service there"));
     }
+    List<String> unresolved = services.unresolved();
+    if (!unresolved.isEmpty()) {
+      found.add(
+          Problem.warning(Kind.SERVICE, "registered, but not announced: " + Names.of(unresolved))
+              .because("its host name cannot be resolved")
+              .fix("add the name to DNS, or register an IP address"));
+    }
     Map<String, List<String>> unrunnable = new TreeMap<>();
     for (CheckState check : services.checks()) {
       if (!check.problem().isEmpty()) {

@@ -222,14 +222,14 @@ record StateReport(
   /**
    * Returns all services of this node for its record: those that the tags name, and the others.
    *
-   * @param named the last tags that were planned
+   * @param named the last plan of the tags, which Serf may not have yet
    * @param states of the registered services; pending ones are not told before they have a result
    * @param exchange knows the record before
    */
   SortedMap<String, RecordedService> recorded(
-      ServiceTags named, Map<Registration, TagPlan.State> states, RecordExchange exchange) {
+      TagPlan named, Map<Registration, TagPlan.State> states, RecordExchange exchange) {
     Map<String, ServiceRegistration> inTags = new HashMap<>();
-    List<ServiceRegistration> announced = named.node().services();
+    List<ServiceRegistration> announced = named.tags().node().services();
     for (ServiceRegistration one : announced) {
       OwnTags.entries(one).forEach(entry -> inTags.putIfAbsent(entry, one));
     }
@@ -253,8 +253,10 @@ record StateReport(
           }
         });
     SortedMap<String, RecordedService> services = new TreeMap<>();
+    Set<String> own = tags.ownOrWithdrawn();
+    own.addAll(named.own().services());
     for (ServiceRegistration one : announced) {
-      boolean isRemoved = OwnTags.entries(one).stream().anyMatch(tags.own().services()::contains);
+      boolean isRemoved = OwnTags.entries(one).stream().anyMatch(own::contains);
       if (!registered.containsKey(one.toString()) && !isRemoved) {
         services.put(one.toString(), recorded(one));
       }

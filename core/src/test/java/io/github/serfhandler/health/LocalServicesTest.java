@@ -105,6 +105,31 @@ class LocalServicesTest {
     }
   }
 
+  /** Its entry must not pass for one that somebody has set by hand. */
+  @Test
+  void aDeregisteredServiceDoesNotReturnWithOldTags(@TempDir Path folder) {
+    try (ToldServices told = new ToldServices(services, folder)) {
+      services.register(web(80));
+      assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:80"); // Not set yet.
+      assertThat(services.deregister("web-80")).isTrue();
+      boolean unused = services.hasNews();
+      assertThat(told.all()).isEmpty();
+
+      services.register(web(80));
+      ServiceTags announced = services.next(EMPTY);
+      services.adopt(announced);
+      assertThat(services.deregister("web-80")).isTrue();
+      ServiceTags removed = services.next(announced);
+      TagPlan ofOldSnapshot = services.plan(announced);
+      assertThat(told.all()).as(ofOldSnapshot.toString()).isEmpty();
+
+      services.adopt(removed);
+      services.adopt(announced); // Now somebody has.
+      assertThat(plan(announced)).containsEntry("svc", "shop/web:80");
+      assertThat(told.all()).hasSize(1);
+    }
+  }
+
   @Test
   void aPortForTcpAndUdpIsRegisteredTwice() {
     for (String tag : List.of("tcp", "udp")) {
