@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -119,6 +120,11 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
 
     long failedAt;
 
+    /** The published version at the last look, if there was a look. */
+    @Nullable Version lastPublished;
+
+    boolean isKnown;
+
     /** Why the published version could not be written last time; empty if it could. */
     String storeProblem = "";
 
@@ -166,9 +172,13 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       if (isOver || now - heardAt >= (isReturn ? RETURN_NANOS : SILENCE_NANOS)) {
         progress = null;
       }
-      if (turn.lent() == null || turn.isLent() || now - failedAt >= FAILURE_NANOS) {
+      // A publication without turns can have a lower number than what was taken back.
+      boolean isReplaced = isKnown && !Objects.equals(published, lastPublished);
+      if (turn.lent() == null || turn.isLent() || isReplaced || now - failedAt >= FAILURE_NANOS) {
         failure = "";
       }
+      isKnown = true;
+      lastPublished = published;
     }
 
     boolean isOver() {

@@ -389,6 +389,19 @@ class NodeRolloutsTest {
   }
 
   @Test
+  void anyPublicationEndsTheWarningThatAVersionWasTakenBack() throws Exception {
+    send(5, ALL);
+    clock.advance(Duration.ofMinutes(3));
+    node.step();
+    assertThat(node.problems())
+        .extracting(Problem::text)
+        .containsExactly("shop/db version 5 was taken back");
+    replica.apply(update(2), "event");
+    node.step();
+    assertThat(node.problems()).isEmpty();
+  }
+
+  @Test
   void aRestartedProcessStillKnowsWhatWasBrokenBefore() throws Exception {
     report(HealthStatus.CRITICAL);
     send(2, ALL);
