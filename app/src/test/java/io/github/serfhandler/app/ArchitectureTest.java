@@ -86,7 +86,9 @@ class ArchitectureTest {
                       "http",
                       "rollout")),
               Map.entry(
-                  "run", List.of("client", "catalog", "config", "exec", "files", "json", "render")),
+                  "run",
+                  List.of(
+                      "client", "catalog", "config", "exec", "files", "json", "problem", "render")),
               Map.entry("converge", List.of("catalog", "json", "config")),
               Map.entry(
                   "rollout",

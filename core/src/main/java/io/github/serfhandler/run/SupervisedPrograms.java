@@ -9,6 +9,9 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.KeyReaders;
 import io.github.serfhandler.files.OwnFile;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.util.Names;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -104,7 +107,28 @@ public final class SupervisedPrograms implements KeyReaders {
     }
   }
 
-  private synchronized List<Report> reports(String key) {
+  /** Returns the programs that cannot get their configuration, or have ended after a change. */
+  public List<Problem> problems() {
+    return reports().stream()
+        .filter(Report::isFailure)
+        .map(
+            report ->
+                Problem.warning(
+                        Kind.CONFIG,
+                        report.program()
+                            + " does not run with the newest "
+                            + Names.of(report.versions().keySet()))
+                    .because(report.reason())
+                    .fix("publish a value that it takes, or go back: serf-handler config rollback"))
+        .distinct()
+        .toList();
+  }
+
+  private List<Report> reports(String key) {
+    return reports().stream().filter(report -> report.versions().containsKey(key)).toList();
+  }
+
+  private synchronized List<Report> reports() {
     if (System.nanoTime() - readAt >= CACHE_NANOS) {
       Map<Path, Report> found = new TreeMap<>();
       for (File file : Objects.requireNonNullElse(folder.toFile().listFiles(), new File[0])) {
@@ -115,7 +139,7 @@ public final class SupervisedPrograms implements KeyReaders {
       reports = found;
       readAt = System.nanoTime();
     }
-    return reports.values().stream().filter(report -> report.versions().containsKey(key)).toList();
+    return List.copyOf(reports.values());
   }
 
   /** Returns the report of a living process, or a recent failure with the present versions. */

@@ -139,7 +139,9 @@ public final class Supervisor {
     try {
       if (files.refresh() || (!problem.isEmpty() && !isMissing)) {
         Values next = files.values();
-        ProcessBuilder unused = child.command().builder(next.variables());
+        if (values == null || options.signal().isEmpty()) { // Else it gets no more variables.
+          ProcessBuilder unused = child.command().builder(next.variables());
+        }
         values = next;
         problem = "";
       }

@@ -146,7 +146,7 @@ class SupervisorIT {
             Optional.of("HUP"),
             "app");
     awaitOut("up");
-    publish("app", 2, "{\"a\":2}");
+    publish("app", 2, "{\"a\":\"" + "longer than a variable".repeat(10_000) + "\"}");
     awaitOut("up", "hup 1");
     Objects.requireNonNull(child).received("TERM");
     assertThat(run.get()).isZero();
@@ -163,7 +163,12 @@ class SupervisorIT {
 
     assertThat(run.get()).isEqualTo(7);
     assertThat(agent.pending("shop/app", true)).isEqualTo("sh has ended with status 7");
+    assertThat(agent.problems())
+        .singleElement()
+        .asString()
+        .contains("sh does not run with the newest shop/app", "status 7");
     publish("app", 3, "{\"a\":0}");
     await().untilAsserted(() -> assertThat(agent.pending("shop/app", false)).isEmpty());
+    assertThat(agent.problems()).isEmpty();
   }
 }

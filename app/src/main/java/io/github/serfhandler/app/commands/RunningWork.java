@@ -303,6 +303,7 @@ final class RunningWork implements AutoCloseable {
                 ? List.of()
                 : direct.problems());
     tell("rollouts", RETRIES, rollouts == null ? List::of : rollouts::problems);
+    tell("run", RETRIES, programs::problems);
     tell("network", RETRIES, shared.network()::problems);
     tell("disk", RETRIES, machine::disk);
     tell("programs", RESTART, machine::programs);
