@@ -52,6 +52,14 @@ public final class NameRules {
     return legal + HexFormat.of().formatHex(Sha256.of(lower.getBytes(UTF_8)), 0, HASH_BYTES);
   }
 
+  /**
+   * Returns {@code PRODUCT/SERVICE} with the legal name of a service that has registered another.
+   */
+  public static String withLegalService(String typed) {
+    int slash = typed.indexOf('/');
+    return typed.substring(0, slash + 1) + legalFor(typed.substring(slash + 1));
+  }
+
   /** Returns whether a name is legal. */
   public static boolean isLegal(String name) {
     int length = name.length();

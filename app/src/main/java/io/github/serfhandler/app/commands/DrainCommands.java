@@ -13,6 +13,7 @@ import io.github.serfhandler.app.text.NodeReasons;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
@@ -302,7 +303,12 @@ final class DrainCommands {
 
   /** Returns the service with its product; fails if this node does not have it. */
   private String requireKnown(String typed, LocalServices services, boolean hasSerf) {
-    String service = services.full(typed);
+    String legal = services.full(NameRules.withLegalService(typed));
+    String service =
+        services.services().stream()
+                .anyMatch(one -> ServiceTags.withoutPort(one.service().toString()).equals(legal))
+            ? legal
+            : services.full(typed);
     if (!hasSerf || (inUse && invocation.value(WAIT))) {
       return service; // It may register itself later.
     }

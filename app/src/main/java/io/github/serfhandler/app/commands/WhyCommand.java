@@ -15,6 +15,7 @@ import io.github.serfhandler.app.text.NodeReasons;
 import io.github.serfhandler.app.wiring.ClusterReport;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
@@ -105,7 +106,10 @@ final class WhyCommand {
   /** Returns the service with its product: that of the only one with this name, or the default. */
   private String service(String typed) {
     if (typed.indexOf('/') >= 0) {
-      return typed;
+      String[] legal = NameRules.withLegalService(typed).split("/", 2);
+      return snapshot.catalog().services(legal[0]).contains(legal[1])
+          ? String.join("/", legal)
+          : typed;
     }
     String name = ServiceTags.withoutPort(typed);
     Set<String> products = new TreeSet<>(snapshot.catalog().products());

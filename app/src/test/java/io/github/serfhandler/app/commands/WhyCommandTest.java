@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.Records;
@@ -73,6 +74,12 @@ class WhyCommandTest {
     assertThat(run.status()).as(run.toString()).isEqualTo(status);
     assertThat(run.err()).isEmpty();
     return run.out().replace(":" + web.getLocalPort(), ":80");
+  }
+
+  @Test
+  void findsAServiceByTheNameThatItHasRegistered() {
+    members("shop/" + NameRules.legalFor("a:b") + ":80");
+    assertThat(run("why shop/a:b").out()).contains("web2 announces shop/a-b-");
   }
 
   @Test

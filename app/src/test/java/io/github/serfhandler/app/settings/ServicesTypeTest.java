@@ -163,7 +163,7 @@ class ServicesTypeTest {
         "web.hcl | service {\\n name = \"web\"\\n} | web.hcl: is HCL, which only Consul reads; write it",
         "web.json | service = { name = \"web\" } | web.json: is HCL",
         "web.json | {\"service\": {\"name\": \"web\" \"port\": 80}} | web.json: ",
-        "web.json | {\"service\": {\"name\": \"a b\"}} | web.json: ",
+        "web.json | {\"service\": {\"port\": 80}} | web.json: ",
         "web.json | {\"service\": {\"name\": \"a\", \"address\": \"db.lan\"}} | write an IP address",
         "web.json | {\"service\": 5} | web.json: ",
         "web.json | {\"name\": \"web\", \"port\": 80} | has a name, but no service; write",
@@ -205,7 +205,7 @@ class ServicesTypeTest {
             "service 4: expected an object, found a number",
             "service \"a\": a occurs twice; remove one, or give it another port",
             "service \"api\": api:81 occurs twice; remove one, or give it another port",
-            "service \"c\": Kind is not supported",
+            "service \"c\": Kind is not supported: serf-handler has no service mesh; leave it out",
             "check 2: Invalid TTL: invalid duration \"soon\"; write for example 10s or 1m30s",
             "check \"of b\": there is no service with the ID \"b\"; correct service_id, or that service");
   }
