@@ -43,7 +43,9 @@ public record InUse(int used, int all) {
 
   /** Returns whether an instance that is out of service is used nevertheless, as all others are. */
   public static boolean staysInUse(ServiceRegistration service, Catalog catalog) {
-    return !service.starting() && catalog.isAllDown(service.product(), service.service());
+    return !service.starting()
+        && !service.isInMaintenance()
+        && catalog.isAllDown(service.product(), service.service());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.github.serfhandler.ui;
 
+import io.github.serfhandler.fleet.InUse;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
@@ -47,10 +48,7 @@ final class ServiceSections {
     List<List<String>> kept = new ArrayList<>();
     for (Node node : catalog.nodes()) {
       for (ServiceRegistration one : node.services()) {
-        if (one.down()
-            && !one.starting()
-            && node.status() == MemberStatus.ALIVE
-            && catalog.isAllDown(one.product(), one.service())) {
+        if (one.down() && node.status() == MemberStatus.ALIVE && InUse.staysInUse(one, catalog)) {
           kept.add(List.of(node.name(), one.toString()));
         }
       }
