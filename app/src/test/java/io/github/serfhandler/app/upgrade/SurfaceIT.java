@@ -161,6 +161,8 @@ class SurfaceIT {
     }
     assertThat(agent.terminate()).isZero();
     today.removeIf(line -> OF_TAGS.matcher(line).matches());
+    // These exist only while there is a problem; ProblemListTest has their labels.
+    today.removeIf(line -> line.matches("metric serf_handler_problem(_info)?\\{.*"));
     SurfaceList.assertKept(Set.of("json", "metric", "script"), today);
   }
 
