@@ -44,8 +44,6 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   /** How old the file of a running agent can be whose node's tag is older still. */
   private static final Duration RECENT = Duration.ofMinutes(1);
 
-  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.record");
-
   private static final int MAX_REPLACED = 64;
 
   /** For all copies, in bytes. Parsed, they take several times as much. */
@@ -148,8 +146,15 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   public static NodeRecords read(FileStore store, Path confDir) {
     NodeRecords records = new NodeRecords();
     records.isKept = false;
-    new RecordFiles(store, confDir, LOG).read(records);
+    if (RecordFiles.folder(confDir).toFile().exists()) {
+      new RecordFiles(store, confDir, log()).read(records);
+    }
     return records;
+  }
+
+  /** No constant: a short command would wait for the start of logging. */
+  private static System.Logger log() {
+    return System.getLogger("io.github.serfhandler.record");
   }
 
   /** Adds what runs after each change of a copy. It must not wait. */
@@ -226,10 +231,11 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
               .filter(one -> !one.node().equals(self))
               .max(Comparator.comparing(NodeRecord::size))
               .orElse(copy.record);
-      LOG.log(
-          Level.WARNING,
-          "no memory for %s with %d bytes, so only the services in its tags are known; set SERF_HANDLER_HEAP in the environment"
-              .formatted(largest, largest.size()));
+      log()
+          .log(
+              Level.WARNING,
+              "no memory for %s with %d bytes, so only the services in its tags are known; set SERF_HANDLER_HEAP in the environment"
+                  .formatted(largest, largest.size()));
       drop(largest.node());
     }
   }

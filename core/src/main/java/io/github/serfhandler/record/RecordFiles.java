@@ -49,9 +49,14 @@ class RecordFiles {
 
   RecordFiles(FileStore store, Path confDir, System.Logger log) {
     this.store = store;
-    this.folder = confDir.resolve(OwnFile.FOLDER).resolve(FOLDER);
+    this.folder = folder(confDir);
     this.own = new OwnFile(store, confDir, "record.json", FileAccess.mode(0600), log);
     this.log = log;
+  }
+
+  /** Returns the folder of the copies. */
+  static Path folder(Path confDir) {
+    return confDir.resolve(OwnFile.FOLDER).resolve(FOLDER);
   }
 
   /** Returns the own record as an earlier process has kept it. */

@@ -1,6 +1,5 @@
 package io.github.serfhandler.ui;
 
-import io.github.serfhandler.fleet.InUse;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
@@ -8,6 +7,7 @@ import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.fleet.InUse;
 import io.github.serfhandler.fleet.ServiceUse;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;

@@ -66,7 +66,7 @@ class RollingConfigIT {
         rm pid
       fi
       python3 ../app.py HOST PORT conf/shop/web.json >/dev/null 2>&1 & app=$!
-      until curl -s HOST:PORT >/dev/null; do kill -0 $app; done
+      until curl -s HOST:PORT >/dev/null; do kill -0 $app; sleep 0.1; done
       echo $app > pid
       echo restart >> restarts
       ../serf-handler undrain shop/web --wait --rpc-addr=RPC --conf-dir=conf
