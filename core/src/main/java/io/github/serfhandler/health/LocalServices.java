@@ -717,9 +717,15 @@ public final class LocalServices {
     return drains.now().entries().contains(ALL);
   }
 
-  /** Returns the check that stands for a drain of a service itself, and not of its node. */
+  /** Returns the check that stands for a drain of a service, and not of its whole node. */
   public synchronized Optional<Listing.Check> maintenance(LocalService service) {
-    return Optional.ofNullable(registrations.find(service.id())).flatMap(drains::check);
+    Registration found = registrations.find(service.id());
+    if (found == null || isNodeDrained()) {
+      return Optional.ofNullable(found).flatMap(drains::check);
+    }
+    return drains // Also that of all applications, as in earlier versions.
+        .of(found)
+        .map(drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.toString()));
   }
 
   /** Returns the check that stands for a drain of the node, or of all its applications. */

@@ -131,6 +131,13 @@ class LocalServicesTest {
   }
 
   @Test
+  void aDrainOfAllApplicationsShowsAtEachOfThem() {
+    services.register(web(80), Owner.ANYBODY);
+    services.drain(LocalServices.APPLICATIONS, "the night shift", Owner.ANYBODY);
+    assertThat(services.maintenance(web(80)).map(Listing.Check::notes)).contains("the night shift");
+  }
+
+  @Test
   void aPortForTcpAndUdpIsRegisteredTwice() {
     for (String tag : List.of("tcp", "udp")) {
       services.register(
