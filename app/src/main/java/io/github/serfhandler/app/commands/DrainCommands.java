@@ -237,10 +237,9 @@ final class DrainCommands {
 
   /** Returns who takes the service out of use, for those who ask why. */
   private static String user() {
-    Map<String, String> environment = System.getenv();
-    return UnitCommand.isInUnit(environment)
+    return UnitCommand.isInUnit(System.getenv())
         ? "the systemd unit of the service"
-        : environment.getOrDefault("SUDO_USER", System.getProperty("user.name"));
+        : Invocation.user();
   }
 
   /** Prints what has changed, from the drained services before and after. */
