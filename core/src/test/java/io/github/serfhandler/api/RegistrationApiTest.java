@@ -445,10 +445,11 @@ class RegistrationApiTest {
   }
 
   @Test
-  void showsTheMaintenanceOfAllApplicationsAsThatOfTheNode() throws Exception {
+  void showsTheMaintenanceOfAllApplicationsAtTheNodeAndAtEachOfThem() throws Exception {
     put("service/register", "{'Name':'web','Port':80}");
     put("maintenance?enable=true", "");
-    assertThat(get("checks").asObject().members()).containsOnlyKeys("_node_maintenance");
+    assertThat(get("checks").asObject().members())
+        .containsOnlyKeys("_node_maintenance", "_service_maintenance:web");
   }
 
   @Test
