@@ -37,7 +37,7 @@ public final class ChangeCommand {
   private final ProgramRunner runner;
   private final WorkerThread worker;
   private final LongSupplier nanos;
-  private final Problem problem;
+  private final LastFailure problem;
   private final BooleanSupplier showsOutput;
 
   /** When the running command exceeds its timeout; null if none runs, or it failed before. */
@@ -57,7 +57,7 @@ public final class ChangeCommand {
       ProgramRunner runner,
       WorkerThread worker,
       LongSupplier nanos,
-      Problem problem,
+      LastFailure problem,
       BooleanSupplier showsOutput) {
     this.name = name;
     this.runner = runner;

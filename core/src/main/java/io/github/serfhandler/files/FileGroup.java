@@ -3,7 +3,7 @@ package io.github.serfhandler.files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.exec.Problem;
+import io.github.serfhandler.exec.LastFailure;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
@@ -85,8 +85,8 @@ final class FileGroup {
       return new ArrayBlockingQueue<>(2, false, List.of(new Utf8Buffer(), new Utf8Buffer()));
     }
 
-    Problem problem() {
-      return new Problem(log, once ? "; the next run retries" : " (retrying)");
+    LastFailure problem() {
+      return new LastFailure(log, once ? "; the next run retries" : " (retrying)");
     }
   }
 
@@ -580,7 +580,7 @@ final class FileGroup {
     private final FileSpec spec;
     private final Path marker;
     private final @Nullable LiveProgram program;
-    private final Problem problem = context.problem();
+    private final LastFailure problem = context.problem();
     private volatile GroupStatus.State state = GroupStatus.State.WAITING;
     private @Nullable Snapshot shown;
 

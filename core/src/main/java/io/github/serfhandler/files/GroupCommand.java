@@ -4,7 +4,7 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.TimeSlot;
 import io.github.serfhandler.exec.ChangeCommand;
-import io.github.serfhandler.exec.Problem;
+import io.github.serfhandler.exec.LastFailure;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
@@ -68,7 +68,7 @@ final class GroupCommand {
   private final String files;
   private final Duration spread;
   private final RetrySchedule schedule;
-  private final Problem problem;
+  private final LastFailure problem;
   private final ChangeCommand command;
 
   /** Whether rules have reported changes since the last step. */

@@ -1,7 +1,7 @@
 package io.github.serfhandler.files;
 
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.exec.Problem;
+import io.github.serfhandler.exec.LastFailure;
 import io.github.serfhandler.files.GroupStatus.Contact;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.files.LiveUpdate.NoSocketException;
@@ -37,7 +37,7 @@ final class LiveProgram {
   private final FileGroup.Context context;
   private final WorkerThread worker;
   private final RetrySchedule schedule = new RetrySchedule(Duration.ZERO, Duration.ZERO, MAX_RETRY);
-  private final Problem problem;
+  private final LastFailure problem;
   private @Nullable Snapshot sent;
   private boolean fileReplaced;
   private Contact contact = Contact.POSSIBLE;
@@ -205,7 +205,7 @@ final class LiveProgram {
   }
 
   /** Returns why it cannot be updated; empty if it can. */
-  Problem problem() {
+  LastFailure problem() {
     return problem;
   }
 

@@ -88,7 +88,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   private long writtenAt;
   private boolean isOtherAgent = true;
 
-  private volatile @Nullable OwnKeys keys;
+  private volatile @Nullable ConfigFreshness keys;
 
   @GuardedBy("this")
   private Snapshot snapshot = Snapshot.of(View.EMPTY);
@@ -225,7 +225,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
    *
    * @param next has the nodes that an earlier process knew
    */
-  public void use(OwnFile next, @Nullable OwnKeys ownKeys) {
+  public void use(OwnFile next, @Nullable ConfigFreshness ownKeys) {
     file = next;
     keys = ownKeys;
     synchronized (this) {
@@ -417,7 +417,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
       seen = snapshot;
       nodes = known;
     }
-    OwnKeys own = keys;
+    ConfigFreshness own = keys;
     Set<String> products = seen.subscription().products();
     List<Problem> told = new ArrayList<>(problems.lastOwn());
     told.addAll(reach.problems());

@@ -4,7 +4,7 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
-import io.github.serfhandler.app.commands.config.Fleet;
+import io.github.serfhandler.app.commands.config.ProductNodes;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -352,7 +352,9 @@ final class DrainCommands {
   /** A node that Serf does not reach may go on, and then it does not hear of the drain. */
   private void warnOfFailedNodes(String name) {
     SortedSet<String> failed =
-        products.isEmpty() ? new TreeSet<>() : new Fleet(client, invocation).failed(products);
+        products.isEmpty()
+            ? new TreeSet<>()
+            : new ProductNodes(client, invocation).failed(products);
     if (!failed.isEmpty()) {
       invocation.warn(
           "Serf does not reach %s; what still runs there may send requests to %s until it stops"
@@ -451,7 +453,7 @@ final class DrainCommands {
   private SortedMap<String, String> ask(Set<String> awaited, boolean hasAgent) {
     SortedMap<String, String> open = new TreeMap<>(NaturalOrder.INSTANCE);
     ServiceTags tags = new ServiceTags(client.stats().tags());
-    Fleet fleet = new Fleet(client, invocation);
+    ProductNodes fleet = new ProductNodes(client, invocation);
     boolean isAll = awaited.contains(LocalServices.ALL);
     List<ServiceRegistration> services = new ArrayList<>();
     Optional<Node> self =
@@ -539,7 +541,7 @@ final class DrainCommands {
               + (inUse
                   ? "; not waiting for it"
                   : "; what still uses the service there fails when the service stops")
-              + (silence.containsValue(Fleet.NO_AGENT)
+              + (silence.containsValue(ProductNodes.NO_AGENT)
                   ? ". If serf-handler should run there, start it"
                   : ""));
     }

@@ -4,7 +4,7 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
-import io.github.serfhandler.app.commands.config.Fleet;
+import io.github.serfhandler.app.commands.config.ProductNodes;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.wiring.Wiring;
@@ -114,8 +114,8 @@ final class EtcdCommand implements Command.Work {
   private static void publish(EtcdChange change, Update update, Invocation invocation)
       throws InterruptedException {
     try (SerfClient client = Wiring.client(invocation.settings())) {
-      Fleet fleet = new Fleet(client, invocation);
-      Fleet.Answers answers =
+      ProductNodes fleet = new ProductNodes(client, invocation);
+      ProductNodes.Answers answers =
           ask(update.key(), fleet, invocation).knowing(Optional.of(update.version()));
       Optional<Version> newest = answers.newest(update.key(), Wiring.trust(invocation.settings()));
       LastChange locked = change.isV3() ? null : remember(update, invocation);
@@ -150,7 +150,8 @@ final class EtcdCommand implements Command.Work {
   }
 
   /** Signs an update; fails if the nodes would reject every change, because of the settings. */
-  private static Update sign(Update update, Fleet.Answers answers, Fleet fleet, Settings settings) {
+  private static Update sign(
+      Update update, ProductNodes.Answers answers, ProductNodes fleet, Settings settings) {
     try {
       Update signed = fleet.sign(update, answers);
       // Each run would make up another fleet.
@@ -164,7 +165,7 @@ final class EtcdCommand implements Command.Work {
   }
 
   /** Sends an update; throws a {@link RejectedException} if that can never succeed. */
-  private static void send(Update update, Fleet fleet) throws InterruptedException {
+  private static void send(Update update, ProductNodes fleet) throws InterruptedException {
     try {
       Publisher.Message unused = fleet.send(update);
     } catch (TooLongException | FailedException e) {
@@ -173,12 +174,12 @@ final class EtcdCommand implements Command.Work {
   }
 
   /** Asks some nodes of the product for their version of a key. */
-  private static Fleet.Answers ask(Key key, Fleet fleet, Invocation invocation) {
+  private static ProductNodes.Answers ask(Key key, ProductNodes fleet, Invocation invocation) {
     List<String> nodes = new ArrayList<>(fleet.of(key.product()));
     if (nodes.isEmpty()) {
       invocation.warn("no alive node has " + key.product() + " in its tag products");
     }
-    Fleet.Answers answers;
+    ProductNodes.Answers answers;
     int queries = 0;
     do {
       Collections.shuffle(nodes);

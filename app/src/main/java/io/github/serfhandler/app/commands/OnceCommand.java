@@ -8,7 +8,7 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.UsageException;
-import io.github.serfhandler.app.commands.config.Fleet;
+import io.github.serfhandler.app.commands.config.ProductNodes;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.text.NodeReasons;
 import io.github.serfhandler.app.wiring.ClusterReport;
@@ -67,7 +67,7 @@ final class OnceCommand {
 
   private static boolean runsHere(Invocation invocation, Key job) {
     try (SerfClient client = Wiring.client(invocation.settings())) {
-      Fleet fleet = new Fleet(client, invocation);
+      ProductNodes fleet = new ProductNodes(client, invocation);
       SortedSet<String> nodes = fleet.of(job.product());
       boolean isDry = invocation.value(DRY_RUN);
       if (isDry ? nodes.isEmpty() : !nodes.contains(fleet.self())) {
@@ -125,7 +125,7 @@ final class OnceCommand {
             .formatted(job));
   }
 
-  private static void warnOfOthers(Invocation invocation, Fleet.Answers answers) {
+  private static void warnOfOthers(Invocation invocation, ProductNodes.Answers answers) {
     SortedSet<String> nodes = answers.earlier();
     nodes.addAll(answers.silent());
     if (!nodes.isEmpty()) {

@@ -39,9 +39,9 @@ import io.github.serfhandler.events.EventRelay;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.ManagedFiles;
 import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.fleet.ConfigFreshness;
 import io.github.serfhandler.fleet.FleetWatch;
 import io.github.serfhandler.fleet.KnownNodes;
-import io.github.serfhandler.fleet.OwnKeys;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.health.LocalServices;
@@ -397,11 +397,11 @@ final class RunningWork implements AutoCloseable {
     return created;
   }
 
-  private @Nullable OwnKeys ownKeys() {
+  private @Nullable ConfigFreshness ownKeys() {
     if (listening == null) {
       return null;
     }
-    OwnKeys keys = new OwnKeys(listening.replica(), System::nanoTime);
+    ConfigFreshness keys = new ConfigFreshness(listening.replica(), System::nanoTime);
     listening.replica().addListener(keys);
     return keys;
   }

@@ -1,6 +1,6 @@
 package io.github.serfhandler.app.settings;
 
-import io.github.serfhandler.app.settings.InvalidValueException.Problem;
+import io.github.serfhandler.app.settings.InvalidValueException.LineError;
 import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.exec.Program;
@@ -40,7 +40,7 @@ final class Fields {
     nodes = mapping.fields() == null ? Map.of() : mapping.fields();
     Map<String, ValueType<?>> types = new TreeMap<>();
     table.forEach(field -> types.put(field.name(), field.type()));
-    List<Problem> problems = new ArrayList<>();
+    List<LineError> problems = new ArrayList<>();
     nodes.forEach(
         (key, node) -> {
           // Programs that write YAML 1.1 turn the key "on" into true.

@@ -13,10 +13,10 @@ import java.util.Optional;
 public final class InvalidValueException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
-  private final List<Problem> problems;
+  private final List<LineError> problems;
 
   /** A message for a line of the settings file, from 1; 0 if the value is from elsewhere. */
-  record Problem(int line, String message) {}
+  record LineError(int line, String message) {}
 
   /** For a value, and the rest of a sentence that begins with it. */
   public InvalidValueException(String value, String reason) {
@@ -40,10 +40,10 @@ public final class InvalidValueException extends IllegalArgumentException {
   }
 
   InvalidValueException(int line, String message) {
-    this(List.of(new Problem(line, message)));
+    this(List.of(new LineError(line, message)));
   }
 
-  InvalidValueException(List<Problem> problems) {
+  InvalidValueException(List<LineError> problems) {
     super(problems.get(0).message());
     this.problems = List.copyOf(problems);
   }
@@ -54,15 +54,15 @@ public final class InvalidValueException extends IllegalArgumentException {
    * @param prefix begins each message
    * @param line the line of the value, for problems without one
    */
-  static List<Problem> problems(IllegalArgumentException e, String prefix, int line) {
-    List<Problem> problems = new ArrayList<>();
+  static List<LineError> problems(IllegalArgumentException e, String prefix, int line) {
+    List<LineError> problems = new ArrayList<>();
     if (e instanceof InvalidValueException known) {
-      for (Problem problem : known.problems) {
+      for (LineError problem : known.problems) {
         int own = problem.line() == 0 ? line : problem.line();
-        problems.add(new Problem(own, prefix + problem.message()));
+        problems.add(new LineError(own, prefix + problem.message()));
       }
     } else {
-      problems.add(new Problem(line, prefix + e.getMessage()));
+      problems.add(new LineError(line, prefix + e.getMessage()));
     }
     return problems;
   }

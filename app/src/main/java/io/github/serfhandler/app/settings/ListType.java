@@ -1,6 +1,6 @@
 package io.github.serfhandler.app.settings;
 
-import io.github.serfhandler.app.settings.InvalidValueException.Problem;
+import io.github.serfhandler.app.settings.InvalidValueException.LineError;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -58,7 +58,7 @@ class ListType<E> extends ValueType<List<E>> {
       return super.read(node);
     }
     List<E> entries = new ArrayList<>();
-    List<Problem> problems = new ArrayList<>();
+    List<LineError> problems = new ArrayList<>();
     for (YamlNode item : items) {
       try {
         for (E value : entries(item)) {

@@ -1,6 +1,6 @@
 package io.github.serfhandler.app.settings;
 
-import io.github.serfhandler.app.settings.InvalidValueException.Problem;
+import io.github.serfhandler.app.settings.InvalidValueException.LineError;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.util.WrittenYaml;
 import java.util.ArrayList;
@@ -34,12 +34,12 @@ final class SettingsFile {
   private static final Set<Tag> TAGS =
       Set.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL, Tag.SEQ, Tag.MAP);
 
-  private final List<Problem> problems;
+  private final List<LineError> problems;
 
   /** What was read, so that aliases of aliases are not expanded again and again. */
   private final Map<Node, YamlNode> known = new HashMap<>();
 
-  private SettingsFile(List<Problem> problems) {
+  private SettingsFile(List<LineError> problems) {
     this.problems = problems;
   }
 
@@ -48,7 +48,7 @@ final class SettingsFile {
    *
    * @param problems gets what is wrong; no value of the file is quoted, as it may be a secret
    */
-  static Map<String, YamlNode> parse(String text, List<Problem> problems) {
+  static Map<String, YamlNode> parse(String text, List<LineError> problems) {
     LoadSettingsBuilder options =
         LoadSettings.builder()
             .setCodePointLimit(MAX_BYTES)
@@ -67,19 +67,19 @@ final class SettingsFile {
       }
       if (!settings.isNothing()) {
         problems.add(
-            new Problem(
+            new LineError(
                 line(root),
                 "settings are a mapping; write for example conf_dir: conf, with a blank after the colon"));
       }
     } catch (ReaderException e) {
       int end = Math.min(e.getPosition(), text.length());
       int line = text.substring(0, end).split("\n", -1).length;
-      problems.add(new Problem(line, "a control character that YAML does not allow; remove it"));
+      problems.add(new LineError(line, "a control character that YAML does not allow; remove it"));
     } catch (MarkedYamlEngineException e) {
       int line = e.getProblemMark().isPresent() ? e.getProblemMark().get().getLine() + 1 : 1;
-      problems.add(new Problem(line, "not YAML: " + WrittenYaml.cause(text, e)));
+      problems.add(new LineError(line, "not YAML: " + WrittenYaml.cause(text, e)));
     } catch (YamlEngineException | StackOverflowError e) {
-      problems.add(new Problem(1, "too many aliases or levels; is it the right file?"));
+      problems.add(new LineError(1, "too many aliases or levels; is it the right file?"));
     } catch (InvalidValueException e) {
       problems.addAll(InvalidValueException.problems(e, "", 1));
     }
@@ -138,7 +138,7 @@ final class SettingsFile {
         String key = name.getValue();
         YamlNode first = fields.putIfAbsent(key, read(field.getValueNode(), own, depth + 1));
         if (first != null) {
-          problems.add(new Problem(own, SafeText.escape(key) + ": " + duplicate(first.line())));
+          problems.add(new LineError(own, SafeText.escape(key) + ": " + duplicate(first.line())));
         }
       }
       result = new YamlNode(line, null, null, fields);

@@ -1,7 +1,7 @@
 package io.github.serfhandler.app.settings;
 
 import io.github.serfhandler.app.settings.FormerNames.FormerName;
-import io.github.serfhandler.app.settings.InvalidValueException.Problem;
+import io.github.serfhandler.app.settings.InvalidValueException.LineError;
 import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.rule.Rule;
@@ -246,14 +246,14 @@ public final class SettingsLoader {
     }
     hasFile = true;
     String name = SafeText.escape(file.toString());
-    List<Problem> found = new ArrayList<>();
+    List<LineError> found = new ArrayList<>();
     Map<String, YamlNode> fields = SettingsFile.parse(text, found);
     readFields("", fields, name, found);
     if (!found.isEmpty()) {
       if (fields.isEmpty()) {
         readFields("", SettingsFile.parts(text), name, new ArrayList<>());
       }
-      found.sort(Comparator.comparingInt(Problem::line));
+      found.sort(Comparator.comparingInt(LineError::line));
       found.forEach(
           problem -> problems.add(name + ":" + problem.line() + ": " + problem.message()));
     }
@@ -265,7 +265,7 @@ public final class SettingsLoader {
    * @param prefix the keys above it, each with a dot
    */
   private void readFields(
-      String prefix, Map<String, YamlNode> fields, String file, List<Problem> found) {
+      String prefix, Map<String, YamlNode> fields, String file, List<LineError> found) {
     String above = "";
     for (Map.Entry<String, YamlNode> field : fields.entrySet()) {
       String key = prefix + field.getKey();
@@ -289,11 +289,11 @@ public final class SettingsLoader {
         }
       } else if (!isGroup) {
         found.add(
-            new Problem(node.line(), SafeText.escape(key) + ": unknown key" + hint(key, above)));
+            new LineError(node.line(), SafeText.escape(key) + ": unknown key" + hint(key, above)));
       } else if (node.fields() != null) {
         readFields(key + ".", node.fields(), file, found);
       } else if (!node.isNothing()) {
-        found.add(new Problem(node.line(), key + ": " + groupProblem(key, node)));
+        found.add(new LineError(node.line(), key + ": " + groupProblem(key, node)));
       } else {
         above = key;
       }

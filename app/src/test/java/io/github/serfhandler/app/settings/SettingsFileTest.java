@@ -2,7 +2,7 @@ package io.github.serfhandler.app.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.serfhandler.app.settings.InvalidValueException.Problem;
+import io.github.serfhandler.app.settings.InvalidValueException.LineError;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -272,7 +272,7 @@ class SettingsFileTest {
           @CharRange(from = 'a', to = 'd')
           @Chars({'"', '\'', '!', '|', '>', '%', '@', '`', '#', ',', '?', '\t', '\r', '\ufeff'})
           String text) {
-    List<Problem> problems = new ArrayList<>();
+    List<LineError> problems = new ArrayList<>();
     Map<String, YamlNode> settings = SettingsFile.parse(text, problems);
     assertThat(settings).isNotNull();
     assertThat(problems).allMatch(problem -> problem.line() > 0);

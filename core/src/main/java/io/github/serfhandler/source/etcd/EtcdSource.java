@@ -12,7 +12,7 @@ import io.github.serfhandler.source.SourceEntry;
 import io.github.serfhandler.source.SourceFeed;
 import io.github.serfhandler.source.SourceListing;
 import io.github.serfhandler.source.etcd.EtcdException.Kind;
-import io.github.serfhandler.source.etcd.OwnKeys.Part;
+import io.github.serfhandler.source.etcd.KeyCounts.Part;
 import io.github.serfhandler.util.Names;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -63,7 +63,7 @@ public final class EtcdSource implements ConfigSource {
   private final List<Part> whole;
 
   /** What the user may read of them, as of the last listing. */
-  private volatile OwnKeys listed;
+  private volatile KeyCounts listed;
 
   /** The keys for messages, as {@code /config/}. */
   private final String place;
@@ -100,7 +100,7 @@ public final class EtcdSource implements ConfigSource {
         settings.layouts().stream()
             .map(layout -> new Part(layout, KeyRange.below(binary(layout.head())), 0))
             .toList();
-    this.listed = new OwnKeys("", 0, whole);
+    this.listed = new KeyCounts("", 0, whole);
     this.place =
         settings.layouts().stream()
             .map(KeyLayout::head)
@@ -129,7 +129,7 @@ public final class EtcdSource implements ConfigSource {
 
   @Override
   public SourceListing list(SourceFeed feed) throws EtcdException, InterruptedException {
-    OwnKeys counted = count();
+    KeyCounts counted = count();
     listed = counted;
     Map<Key, KeyLayout> first = new HashMap<>();
     for (Part part : counted.parts()) {
@@ -146,7 +146,7 @@ public final class EtcdSource implements ConfigSource {
   }
 
   /** Counts the keys that the user may read. */
-  private OwnKeys count() throws EtcdException, InterruptedException {
+  private KeyCounts count() throws EtcdException, InterruptedException {
     try {
       return count(whole);
     } catch (EtcdException e) {
@@ -157,7 +157,7 @@ public final class EtcdSource implements ConfigSource {
     }
   }
 
-  private OwnKeys countAllowed(EtcdException denied) throws EtcdException, InterruptedException {
+  private KeyCounts countAllowed(EtcdException denied) throws EtcdException, InterruptedException {
     List<Part> allowed = allowedParts();
     while (!allowed.isEmpty()) {
       try {
@@ -174,7 +174,7 @@ public final class EtcdSource implements ConfigSource {
     throw denied;
   }
 
-  private OwnKeys count(List<Part> allowed) throws EtcdException, InterruptedException {
+  private KeyCounts count(List<Part> allowed) throws EtcdException, InterruptedException {
     List<Part> parts = new ArrayList<>();
     String cluster = "";
     long revision = 0;
@@ -186,7 +186,7 @@ public final class EtcdSource implements ConfigSource {
         revision = page.revision();
       }
     }
-    return new OwnKeys(cluster, revision, parts);
+    return new KeyCounts(cluster, revision, parts);
   }
 
   /** Counts the keys of a range at a revision; 0 for the newest one. */

@@ -1,6 +1,6 @@
 package io.github.serfhandler.source.etcd;
 
-import io.github.serfhandler.source.etcd.OwnKeys.Part;
+import io.github.serfhandler.source.etcd.KeyCounts.Part;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -102,7 +102,7 @@ final class WatchProgress {
    *
    * @return false if only a new listing can tell what has changed
    */
-  boolean isCurrent(OwnKeys now, Newest newest) throws EtcdException, InterruptedException {
+  boolean isCurrent(KeyCounts now, Newest newest) throws EtcdException, InterruptedException {
     List<KeyRange> ranges = reported.stream().map(Reported::range).toList();
     if (!now.ranges().equals(ranges)) {
       return false; // The user may read more or less than before.

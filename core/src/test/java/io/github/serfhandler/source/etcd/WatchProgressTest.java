@@ -3,7 +3,7 @@ package io.github.serfhandler.source.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.source.KeyLayout;
-import io.github.serfhandler.source.etcd.OwnKeys.Part;
+import io.github.serfhandler.source.etcd.KeyCounts.Part;
 import io.github.serfhandler.source.etcd.WatchProgress.Start;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,11 +25,11 @@ class WatchProgressTest {
         List.of(new Part(KeyLayout.DEFAULT, SHOP, count)), 100, Duration.ofSeconds(5), () -> nanos);
   }
 
-  private static OwnKeys keys(long revision, long count) {
-    return new OwnKeys("1", revision, List.of(new Part(KeyLayout.DEFAULT, SHOP, count)));
+  private static KeyCounts keys(long revision, long count) {
+    return new KeyCounts("1", revision, List.of(new Part(KeyLayout.DEFAULT, SHOP, count)));
   }
 
-  private boolean isCurrent(WatchProgress progress, OwnKeys now) throws Exception {
+  private boolean isCurrent(WatchProgress progress, KeyCounts now) throws Exception {
     nanos += progress.untilCheck().toNanos();
     return progress.isCurrent(
         now,
@@ -39,7 +39,7 @@ class WatchProgressTest {
         });
   }
 
-  private boolean isCurrent(OwnKeys now) throws Exception {
+  private boolean isCurrent(KeyCounts now) throws Exception {
     return isCurrent(watch, now);
   }
 
@@ -107,13 +107,13 @@ class WatchProgressTest {
 
   @Test
   void otherPermissionsNeedANewListing() throws Exception {
-    OwnKeys both =
-        new OwnKeys(
+    KeyCounts both =
+        new KeyCounts(
             "1",
             100,
             List.of(new Part(KeyLayout.DEFAULT, SHOP, 3), new Part(KeyLayout.DEFAULT, BLOG, 0)));
     assertThat(isCurrent(both)).isFalse();
-    assertThat(isCurrent(new OwnKeys("1", 100, List.of(new Part(KeyLayout.DEFAULT, BLOG, 3)))))
+    assertThat(isCurrent(new KeyCounts("1", 100, List.of(new Part(KeyLayout.DEFAULT, BLOG, 3)))))
         .isFalse();
   }
 

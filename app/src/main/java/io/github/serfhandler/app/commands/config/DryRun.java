@@ -41,13 +41,13 @@ final class DryRun {
   private static final String REJECTS = "rejects";
 
   private final Invocation invocation;
-  private final Fleet fleet;
+  private final ProductNodes fleet;
   private final LocalCopy local;
 
   /** What a node says: {@code accepts}, {@code rejects}, {@code unknown} or {@code absent}. */
   private record Result(String word, String reason) {}
 
-  DryRun(Invocation invocation, Fleet fleet, LocalCopy local) {
+  DryRun(Invocation invocation, ProductNodes fleet, LocalCopy local) {
     this.invocation = invocation;
     this.fleet = fleet;
     this.local = local;
@@ -112,12 +112,12 @@ final class DryRun {
   private SortedMap<String, Result> ask(Update update, Set<String> earlier) {
     Publisher.Message unused = fleet.messageOf(update); // Fails if it is too long.
     SortedMap<String, Result> results = new TreeMap<>(NaturalOrder.INSTANCE);
-    SortedSet<String> asked = Fleet.names();
+    SortedSet<String> asked = ProductNodes.names();
     for (String node : fleet.of(update.key().product())) {
       if (earlier.contains(node)) {
         results.put(node, new Result("unknown", "its serf-handler is older, and cannot tell"));
       } else if (fleet.runsNone(node)) {
-        results.put(node, new Result("absent", Fleet.NEVER_RAN));
+        results.put(node, new Result("absent", ProductNodes.NEVER_RAN));
       } else {
         results.put(node, new Result("unknown", "no answer in time"));
         asked.add(node);
@@ -125,7 +125,7 @@ final class DryRun {
     }
     Optional<String> signature =
         fleet
-            .signer(Fleet.Answers.NONE)
+            .signer(ProductNodes.Answers.NONE)
             .map(key -> key.signTurn(update.key(), update.version(), Preview.SIGNED_TEXT));
     String name = ConfigEvent.PREVIEW.wireName();
     byte[] whole = ConfigMessage.ofPreview(update, signature, true);
@@ -152,7 +152,7 @@ final class DryRun {
           ? new Result("accepts", effects)
           : new Result("unknown", "too long to ask its rules; " + effects);
     } catch (JsonException e) {
-      return new Result("unknown", "it answered: " + Fleet.firstLine(answer));
+      return new Result("unknown", "it answered: " + ProductNodes.firstLine(answer));
     }
   }
 }

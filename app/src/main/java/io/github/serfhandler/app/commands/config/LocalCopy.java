@@ -243,7 +243,7 @@ public final class LocalCopy {
    *
    * @throws FailedException if this node does not belong to the product, or rejects the update
    */
-  public void apply(Update update, Fleet fleet) throws InterruptedException {
+  public void apply(Update update, ProductNodes fleet) throws InterruptedException {
     requireProduct(update, fleet);
     try {
       UpdateResult result = Wiring.replica(settings, store).apply(update, "publish");
@@ -263,7 +263,7 @@ public final class LocalCopy {
    *
    * @throws FailedException if this node does not belong to the product, or the update is too long
    */
-  void offer(Update update, Fleet fleet) throws InterruptedException {
+  void offer(Update update, ProductNodes fleet) throws InterruptedException {
     requireProduct(update, fleet);
     try {
       store.offer(update);
@@ -273,14 +273,14 @@ public final class LocalCopy {
   }
 
   /** Returns whether this node belongs to a product. */
-  boolean isSubscribed(String product, Fleet fleet) {
+  boolean isSubscribed(String product, ProductNodes fleet) {
     return settings
         .get(SettingsTable.PRODUCTS)
         .map(own -> own.contains(ProductSubscription.ALL) || own.contains(product))
         .orElseGet(() -> fleet.of(product).contains(fleet.self()));
   }
 
-  private void requireProduct(Update update, Fleet fleet) {
+  private void requireProduct(Update update, ProductNodes fleet) {
     String product = update.key().product();
     if (!isSubscribed(product, fleet)) {
       throw new FailedException(

@@ -33,7 +33,7 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
   static NextVersion of(
       Key key,
       Optional<Version> local,
-      Fleet.Answers answers,
+      ProductNodes.Answers answers,
       Trust trust,
       Consumer<String> warnings) {
     Optional<Version> newest = local;
@@ -78,7 +78,7 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
   }
 
   /** Nodes that do not answer count, too: a single answer must not decide. */
-  private static boolean isOnMostNodes(Version version, Fleet.Answers answers) {
+  private static boolean isOnMostNodes(Version version, ProductNodes.Answers answers) {
     long agreeing =
         answers.statuses().values().stream()
             .filter(status -> status.key().flatMap(KeyStatus::version).equals(Optional.of(version)))
@@ -87,7 +87,7 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
     return 2 * agreeing > all;
   }
 
-  private static boolean isPlausible(long number, long plausible, Fleet.Answers answers) {
+  private static boolean isPlausible(long number, long plausible, ProductNodes.Answers answers) {
     int agreeing = 0;
     for (ConfigStatus status : answers.statuses().values()) {
       long claimed = status.key().flatMap(KeyStatus::version).map(Version::number).orElse(-1L);

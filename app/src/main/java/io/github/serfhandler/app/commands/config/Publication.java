@@ -142,7 +142,7 @@ public final class Publication {
   private final String command;
 
   private final Settings settings;
-  private final Fleet fleet;
+  private final ProductNodes fleet;
   private final LocalCopy local;
 
   /** The version that the content is made from, which must be the newest; empty for any. */
@@ -176,7 +176,7 @@ public final class Publication {
   private record Result(String word, String reason, Duration patience) {
     static final Result NO_ANSWER = new Result("silent", "no answer in time", SHORT);
     static final Result APPLIED = new Result("applied", "", Duration.ZERO);
-    static final Result ABSENT = new Result("absent", Fleet.NEVER_RAN, Duration.ZERO);
+    static final Result ABSENT = new Result("absent", ProductNodes.NEVER_RAN, Duration.ZERO);
     static final Result CONFLICT = rejected("it has another content with the same version");
 
     static Result silent(String reason) {
@@ -222,7 +222,7 @@ public final class Publication {
     this.command = command;
     this.base = base;
     this.settings = invocation.settings();
-    this.fleet = new Fleet(client, invocation);
+    this.fleet = new ProductNodes(client, invocation);
     this.local = new LocalCopy(invocation);
   }
 
@@ -344,7 +344,7 @@ public final class Publication {
    *
    * @param next the version that can follow
    */
-  private record Known(Fleet.Answers answers, NextVersion next) {}
+  private record Known(ProductNodes.Answers answers, NextVersion next) {}
 
   /** Asks the nodes for their version, and fails if that of the content is not the newest. */
   private Known ask(Key key) throws InterruptedException {
@@ -358,7 +358,7 @@ public final class Publication {
     }
     Optional<Version> own = local.store().newest(key);
     // All of them: the one that answers last may be the one that wants changes in turns.
-    Fleet.Answers answers = fleet.ask(key.toString(), nodes, Duration.ZERO).knowing(own);
+    ProductNodes.Answers answers = fleet.ask(key.toString(), nodes, Duration.ZERO).knowing(own);
     NextVersion next = NextVersion.of(key, own, answers, Wiring.trust(settings), invocation::warn);
     warnOfStore(key, answers);
     if (base.isPresent()) {
@@ -369,7 +369,7 @@ public final class Publication {
 
   private Update update(Key key, Optional<JsonObject> content) throws InterruptedException {
     Known known = ask(key);
-    Fleet.Answers answers = known.answers;
+    ProductNodes.Answers answers = known.answers;
     answering = Set.copyOf(answers.statuses().keySet());
     boolean signs =
         settings.get(SettingsTable.SIGNING_KEY_FILE).isPresent(); // In a format that all know.
@@ -432,7 +432,7 @@ public final class Publication {
   }
 
   /** Fails if this node, or one that has answered, wants changes of a key in turns. */
-  private void checkTurns(Key key, boolean isDeletion, Fleet.Answers answers) {
+  private void checkTurns(Key key, boolean isDeletion, ProductNodes.Answers answers) {
     if (invocation.value(ALL_AT_ONCE)) {
       return;
     }
@@ -463,7 +463,7 @@ public final class Publication {
    * Returns whether all nodes that have answered have a version, in the same order and with a
    * signature that still counts, so that there is nothing to publish.
    */
-  private boolean isEverywhere(Update update, Fleet.Answers answers) {
+  private boolean isEverywhere(Update update, ProductNodes.Answers answers) {
     Trust trust = Wiring.trust(settings);
     boolean isSigned = trust.requiresSignature() || Wiring.signingKey(settings).isPresent();
     // Who does not know which keys the nodes trust now can only rely on the own one.
@@ -490,12 +490,12 @@ public final class Publication {
   }
 
   /** After a change of config.fleet, each value has to be published once more. */
-  private boolean isSignedForFleet(Optional<String> signature, Fleet.Answers answers) {
+  private boolean isSignedForFleet(Optional<String> signature, ProductNodes.Answers answers) {
     return signature.isPresent()
         && signature.flatMap(FleetIdentity::ofSignature).equals(fleet.identity(answers));
   }
 
-  private void warnOfStore(Key key, Fleet.Answers answers) {
+  private void warnOfStore(Key key, ProductNodes.Answers answers) {
     if (answers.statuses().values().stream()
         .anyMatch(status -> status.key().map(KeyStatus::fromStore).orElse(false))) {
       invocation.warn(
@@ -509,7 +509,7 @@ public final class Publication {
     if (isUnchanged && !waits) {
       return report(update, "none", 0, 0);
     }
-    for (String node : waits ? expected(update.key().product()) : Fleet.names()) {
+    for (String node : waits ? expected(update.key().product()) : ProductNodes.names()) {
       results.put(node, Result.NO_ANSWER);
     }
     if (waits && results.isEmpty()) {
@@ -628,7 +628,7 @@ public final class Publication {
                 .formatted(SafeText.quote(node)));
       }
     }
-    SortedSet<String> expected = Fleet.names();
+    SortedSet<String> expected = ProductNodes.names();
     expected.addAll(nodes.isEmpty() ? fleet.of(product) : nodes);
     for (String tag : invocation.given(TAG).orElse(List.of())) {
       String[] parts = tag.split("=", 2);
@@ -660,7 +660,7 @@ public final class Publication {
                       ? Result.CONFLICT
                       : text.startsWith(ConfigMessage.PENDING)
                           ? Result.stored(text.substring(ConfigMessage.PENDING.length()))
-                          : result(node, Fleet.firstLine(answer));
+                          : result(node, ProductNodes.firstLine(answer));
               results.computeIfPresent(node, (name, silent) -> result);
             });
     found.busy().forEach((node, reason) -> results.put(node, Result.busy(reason)));
@@ -670,8 +670,8 @@ public final class Publication {
     if (answer.equals("ok")) {
       return Result.APPLIED;
     }
-    if (answer.startsWith(Fleet.ERROR)) {
-      return Result.rejected(answer.substring(Fleet.ERROR.length()));
+    if (answer.startsWith(ProductNodes.ERROR)) {
+      return Result.rejected(answer.substring(ProductNodes.ERROR.length()));
     }
     fleet.warnIfForeign(node, answer);
     return Result.silent("it answered: " + answer);
@@ -701,7 +701,7 @@ public final class Publication {
   /** Returns the nodes that still have time to apply the update. */
   private Set<String> missing(long start) {
     Duration passed = Duration.ofNanos(System.nanoTime() - start);
-    Set<String> missing = Fleet.names();
+    Set<String> missing = ProductNodes.names();
     results.forEach(
         (node, result) -> {
           Duration patience = invocation.given(TIMEOUT).orElse(result.patience());
@@ -722,7 +722,7 @@ public final class Publication {
   }
 
   private void ask(Update update, Set<String> nodes, long start) {
-    Fleet.Answers answers =
+    ProductNodes.Answers answers =
         fleet
             .ask(update.key().toString(), nodes, limit(start))
             .knowing(Optional.of(update.version()));
@@ -791,7 +791,7 @@ public final class Publication {
 
   /** Says that the other nodes get the update, too: {@code --nodes} sounds as if they did not. */
   private void explainSelection(Update update) {
-    SortedSet<String> others = Fleet.names();
+    SortedSet<String> others = ProductNodes.names();
     others.addAll(fleet.of(update.key().product()));
     others.removeAll(results.keySet());
     boolean isSelection = invocation.given(NODES).isPresent() || invocation.given(TAG).isPresent();

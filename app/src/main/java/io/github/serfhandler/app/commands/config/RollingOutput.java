@@ -24,7 +24,7 @@ final class RollingOutput implements RolloutLead.Observer {
   private static final Duration EFFORT = Duration.ofSeconds(8);
 
   private final Invocation invocation;
-  private final Fleet fleet;
+  private final ProductNodes fleet;
   private final Duration soak;
   private final Optional<Version> before;
 
@@ -43,7 +43,8 @@ final class RollingOutput implements RolloutLead.Observer {
    * @param soak how long each turn must work, for the estimate
    * @param before what the nodes have; empty if they do not have the key
    */
-  RollingOutput(Invocation invocation, Fleet fleet, Duration soak, Optional<Version> before) {
+  RollingOutput(
+      Invocation invocation, ProductNodes fleet, Duration soak, Optional<Version> before) {
     this.invocation = invocation;
     this.fleet = fleet;
     this.soak = soak;
@@ -57,7 +58,7 @@ final class RollingOutput implements RolloutLead.Observer {
 
   @Override
   public void foreign(String node, Payload answer) {
-    fleet.warnIfForeign(node, Fleet.firstLine(answer));
+    fleet.warnIfForeign(node, ProductNodes.firstLine(answer));
   }
 
   /** Prints what has changed since the last step. */

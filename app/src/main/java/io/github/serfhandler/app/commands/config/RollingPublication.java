@@ -48,8 +48,8 @@ final class RollingPublication {
           "with --rolling, how long each turn must work before the next");
 
   private final RolloutLead.Host host;
-  private final Fleet fleet;
-  private final Fleet.Answers answers;
+  private final ProductNodes fleet;
+  private final ProductNodes.Answers answers;
   private final RolloutLead.Options options;
   private final RollingOutput output;
 
@@ -57,7 +57,7 @@ final class RollingPublication {
   private final long maxNumber;
 
   private RollingPublication(
-      Invocation invocation, SerfClient client, Fleet fleet, Key key, Duration timeout) {
+      Invocation invocation, SerfClient client, ProductNodes fleet, Key key, Duration timeout) {
     this.host =
         RolloutLead.Host.of(
             client,
@@ -86,7 +86,7 @@ final class RollingPublication {
   static int run(
       Invocation invocation,
       SerfClient client,
-      Fleet fleet,
+      ProductNodes fleet,
       Update update,
       Optional<Duration> timeout)
       throws InterruptedException {
@@ -108,7 +108,7 @@ final class RollingPublication {
    */
   static boolean end(Invocation invocation, Key key) throws InterruptedException {
     try (SerfClient client = Wiring.client(invocation.settings())) {
-      Fleet fleet = new Fleet(client, invocation);
+      ProductNodes fleet = new ProductNodes(client, invocation);
       RollingPublication publication =
           new RollingPublication(invocation, client, fleet, key, Rollout.TIMEOUT);
       long number = publication.highest(KeyStatus::trying);
@@ -148,7 +148,7 @@ final class RollingPublication {
    * @throws FailedException if nodes are silent, and no other node can tell
    */
   private long heard(Key key) {
-    SortedSet<String> silent = Fleet.names();
+    SortedSet<String> silent = ProductNodes.names();
     silent.addAll(answers.silent());
     silent.addAll(answers.busy().keySet());
     if (silent.isEmpty()) {

@@ -59,12 +59,12 @@ final class StatusCommand {
   private static final int SHORT_HASH = 16;
 
   private final Invocation invocation;
-  private final Fleet fleet;
+  private final ProductNodes fleet;
 
   /** The state of each node, or the worst one; empty if it is right. For the last line. */
   private final SortedMap<String, String> states = new TreeMap<>(NaturalOrder.INSTANCE);
 
-  private StatusCommand(Invocation invocation, Fleet fleet) {
+  private StatusCommand(Invocation invocation, ProductNodes fleet) {
     this.invocation = invocation;
     this.fleet = fleet;
   }
@@ -84,7 +84,7 @@ final class StatusCommand {
     Optional<Key> key = hasKey ? Optional.of(ConfigCommands.key(invocation)) : Optional.empty();
     String problem;
     try (SerfClient client = Wiring.client(invocation.settings())) {
-      StatusCommand status = new StatusCommand(invocation, new Fleet(client, invocation));
+      StatusCommand status = new StatusCommand(invocation, new ProductNodes(client, invocation));
       problem = key.isPresent() ? status.showKey(key.get()) : status.showProducts(product);
     }
     if (problem.isEmpty()) {
@@ -95,7 +95,7 @@ final class StatusCommand {
     return ExitStatus.FAILED;
   }
 
-  private Fleet.Answers ask(String subject, SortedSet<String> expected) {
+  private ProductNodes.Answers ask(String subject, SortedSet<String> expected) {
     return fleet.ask(subject, expected, invocation.given(TIMEOUT).orElse(Duration.ZERO));
   }
 
@@ -114,7 +114,7 @@ final class StatusCommand {
   }
 
   private SortedSet<String> nodes(String state) {
-    SortedSet<String> nodes = Fleet.names();
+    SortedSet<String> nodes = ProductNodes.names();
     nodes.addAll(states.keySet());
     nodes.removeIf(node -> !state.equals(states.get(node)));
     return nodes;
@@ -157,7 +157,7 @@ final class StatusCommand {
 
   private String showKey(Key key) {
     SortedSet<String> members = fleet.of(key.product());
-    Fleet.Answers answers = ask(key.toString(), members);
+    ProductNodes.Answers answers = ask(key.toString(), members);
     Version newest = null;
     long trying = -1;
     for (Map.Entry<String, ConfigStatus> answer : answers.statuses().entrySet()) {
@@ -187,7 +187,7 @@ final class StatusCommand {
             version == null ? null : version.number(),
             hash.isEmpty() ? null : hash.substring(0, SHORT_HASH),
             state,
-            state.equals(ABSENT) ? Fleet.NEVER_RAN : reason.isEmpty() ? null : reason
+            state.equals(ABSENT) ? ProductNodes.NEVER_RAN : reason.isEmpty() ? null : reason
           });
     }
     print(rows, "node", "version", "hash", "state", "reason");
@@ -230,7 +230,7 @@ final class StatusCommand {
   }
 
   /** Returns the state of a node that has not told it. */
-  private String withoutAnswer(String node, Fleet.Answers answers) {
+  private String withoutAnswer(String node, ProductNodes.Answers answers) {
     String error = answers.errors().get(node);
     return error != null
         ? error
@@ -267,7 +267,7 @@ final class StatusCommand {
 
   private String showProducts(Optional<String> selected) {
     Set<String> products = new TreeSet<>(selected.map(List::of).orElse(List.of()));
-    SortedSet<String> asked = Fleet.names();
+    SortedSet<String> asked = ProductNodes.names();
     fleet
         .byProduct()
         .forEach(
@@ -277,7 +277,7 @@ final class StatusCommand {
                 asked.addAll(members);
               }
             });
-    Fleet.Answers answers = ask(selected.orElse(""), asked);
+    ProductNodes.Answers answers = ask(selected.orElse(""), asked);
     if (selected.isEmpty()) {
       for (ConfigStatus status : answers.statuses().values()) {
         status.products().forEach(row -> products.add(row.product()));
@@ -297,7 +297,7 @@ final class StatusCommand {
   }
 
   /** Returns the answers with this product: asks again if it had no room in one of them. */
-  private Fleet.Answers complete(String product, Fleet.Answers answers) {
+  private ProductNodes.Answers complete(String product, ProductNodes.Answers answers) {
     for (String node : fleet.of(product)) {
       ConfigStatus status = answers.statuses().get(node);
       if (status != null && status.more() && find(product, status).isEmpty()) {
@@ -313,7 +313,7 @@ final class StatusCommand {
 
   /** Adds the nodes of a product, also those without the tag; returns whether all have the same. */
   private boolean showProduct(
-      String product, Fleet.Answers answers, List<@Nullable Object[]> rows) {
+      String product, ProductNodes.Answers answers, List<@Nullable Object[]> rows) {
     SortedSet<String> members = fleet.of(product);
     Map<String, ProductStatus> statuses = new HashMap<>();
     for (Map.Entry<String, ConfigStatus> answer : answers.statuses().entrySet()) {
@@ -333,7 +333,7 @@ final class StatusCommand {
         count(node, state, isAbsent);
         rows.add(
             new @Nullable Object[] {
-              node, product, null, null, null, state, isAbsent ? Fleet.NEVER_RAN : null
+              node, product, null, null, null, state, isAbsent ? ProductNodes.NEVER_RAN : null
             });
         continue;
       }

@@ -10,7 +10,7 @@ import java.util.List;
  * @param revision the revision of etcd
  * @param parts the ranges that the user may read; usually one with all keys of each pattern
  */
-record OwnKeys(String cluster, long revision, List<Part> parts) {
+record KeyCounts(String cluster, long revision, List<Part> parts) {
   /**
    * A range and the number of its keys. Immutable.
    *
@@ -18,7 +18,7 @@ record OwnKeys(String cluster, long revision, List<Part> parts) {
    */
   record Part(KeyLayout layout, KeyRange range, long count) {}
 
-  OwnKeys {
+  KeyCounts {
     parts = List.copyOf(parts);
   }
 

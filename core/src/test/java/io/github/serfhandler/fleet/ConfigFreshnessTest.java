@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class OwnKeysTest {
+class ConfigFreshnessTest {
   /** Others would take a new node for one that is not in sync. */
   @Test
   void tellsNoKeysInTheSecondsAfterTheStart(@TempDir Path folder) {
@@ -23,8 +23,9 @@ class OwnKeysTest {
     ConfigStore store =
         new ConfigStore(folder, new FileStore(clock, notice -> {}), clock, 1, notice -> {});
     AtomicLong now = new AtomicLong();
-    OwnKeys keys =
-        new OwnKeys(new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL), now::get);
+    ConfigFreshness keys =
+        new ConfigFreshness(
+            new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL), now::get);
     assertThat(keys.read(Set.of("shop"))).isEmpty();
     now.addAndGet(Duration.ofSeconds(8).toNanos());
     assertThat(keys.read(Set.of("shop"))).containsOnlyKeys("shop");

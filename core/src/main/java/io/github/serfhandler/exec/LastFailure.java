@@ -9,7 +9,7 @@ import java.util.function.BiConsumer;
  * The last failure of one thing, which is logged once and not at each retry. One thread reports it,
  * any may read it.
  */
-public final class Problem {
+public final class LastFailure {
   private final BiConsumer<Level, String> log;
   private final String retry;
   private volatile String text = "";
@@ -21,7 +21,7 @@ public final class Problem {
    *
    * @param retry follows each logged failure: when the work is repeated
    */
-  public Problem(BiConsumer<Level, String> log, String retry) {
+  public LastFailure(BiConsumer<Level, String> log, String retry) {
     this.log = log;
     this.retry = retry;
   }

@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** How new the configuration of this node is, for {@link NodeStatus}. Thread-safe. */
-public final class OwnKeys implements Replica.Listener {
+public final class ConfigFreshness implements Replica.Listener {
   /** How long a new version may need to reach all nodes. */
   private static final long SPREAD_NANOS = Duration.ofSeconds(8).toNanos();
 
@@ -49,7 +49,7 @@ public final class OwnKeys implements Replica.Listener {
   private @Nullable Long readAt;
 
   /** Creates it for a copy of the configuration, whose listener it must become. */
-  public OwnKeys(Replica replica, LongSupplier nanoTime) {
+  public ConfigFreshness(Replica replica, LongSupplier nanoTime) {
     this.replica = replica;
     this.nanoTime = nanoTime;
     this.started = nanoTime.getAsLong();

@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  * The nodes of the cluster: asks them which configuration they have, and sends them updates.
  * Members are read once, when it is created. Not thread-safe.
  */
-public final class Fleet {
+public final class ProductNodes {
   /** Start of an answer with which a node rejects a query. */
   static final String ERROR = "error: ";
 
@@ -82,7 +82,7 @@ public final class Fleet {
   private Optional<String> identity = Optional.empty();
 
   /** Reads the members from the agent. Progress is shown on standard error. */
-  public Fleet(SerfClient client, Invocation invocation) {
+  public ProductNodes(SerfClient client, Invocation invocation) {
     this.client = client;
     this.invocation = invocation;
     this.agent = client.stats();
