@@ -30,12 +30,16 @@ class ArchitectureTest {
     }
   }
 
-  /** The packages that each package may use. All may use {@code util}; {@code app} may use all. */
+  /**
+   * The packages that each package may use. All may use {@code util} and {@code advice}; {@code
+   * app} may use all.
+   */
   private static final Map<String, List<String>> USES =
       new TreeMap<>(
           Map.ofEntries(
               Map.entry("client", List.of()),
               Map.entry("util", List.of("client")),
+              Map.entry("advice", List.of()),
               Map.entry("http", List.of("client")),
               Map.entry(
                   "api",
@@ -160,7 +164,7 @@ class ArchitectureTest {
     for (Map.Entry<String, List<String>> entry : USES.entrySet()) {
       List<String> uses = new ArrayList<>(entry.getValue());
       if (!List.of("client", "util").contains(entry.getKey())) {
-        uses.add("util");
+        uses.addAll(List.of("util", "advice"));
       }
       rule =
           uses.isEmpty()
@@ -243,7 +247,7 @@ class ArchitectureTest {
           .that()
           .haveNameNotMatching(
               ROOT.replace(".", "\\.")
-                  + "(app\\.settings\\.SettingsFile|source\\.(EarlierYaml|Yaml)|util\\.WrittenYaml).*")
+                  + "(app\\.settings\\.SettingsFile|source\\.(EarlierYaml|Yaml)|advice\\.Yaml).*")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.snakeyaml..");

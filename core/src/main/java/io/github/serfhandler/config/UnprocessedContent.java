@@ -1,10 +1,10 @@
 package io.github.serfhandler.config;
 
+import io.github.serfhandler.advice.SuspectText;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.util.WrittenText;
 import java.util.List;
 import java.util.Map;
 
@@ -30,7 +30,7 @@ public final class UnprocessedContent {
 
   private static void reject(JsonValue value, String place) {
     if (value instanceof JsonText text) {
-      WrittenText.unprocessed(text.text())
+      SuspectText.unprocessed(text.text())
           .ifPresent(
               found -> {
                 throw new RejectedException(

@@ -1,5 +1,6 @@
 package io.github.serfhandler.health;
 
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
@@ -99,13 +100,6 @@ public final class ServiceDefinitions {
           "ttl",
           "udp");
 
-  /** Returns what the user probably meant by an unknown key, from all known ones. */
-  public interface Hint {
-    /** Returns the end of a message; empty if nothing is near. */
-    String of(String key, List<String> known);
-  }
-
-  private final Hint hint;
   private final Map<String, LocalService> services = new LinkedHashMap<>();
   private final List<String> problems = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
@@ -115,10 +109,8 @@ public final class ServiceDefinitions {
    *
    * @param configured the services of the settings, which count if a file has one of them as well
    * @param files the text of each file by its path, in the order of their names
-   * @param hint for unknown keys, which are errors
    */
-  public ServiceDefinitions(List<LocalService> configured, Map<String, String> files, Hint hint) {
-    this.hint = hint;
+  public ServiceDefinitions(List<LocalService> configured, Map<String, String> files) {
     configured.forEach(service -> services.put(service.id(), service));
     Map<String, Map<String, JsonValue>> parsed = new LinkedHashMap<>();
     files.forEach((file, text) -> attempt(file, () -> parsed.put(file, parse(file, text))));
@@ -190,7 +182,7 @@ public final class ServiceDefinitions {
     for (String key : unknown(definition, keys)) {
       List<String> known = keys.stream().sorted().toList();
       throw new IllegalArgumentException(
-          SafeText.escape(key) + ": unknown key" + hint.of(key, known));
+          SafeText.escape(key) + ": unknown key" + Nearest.hint(key, known));
     }
     return new RegistrationBody(definition, /* hasPrograms= */ true);
   }

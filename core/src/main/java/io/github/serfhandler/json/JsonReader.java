@@ -1,6 +1,6 @@
 package io.github.serfhandler.json;
 
-import io.github.serfhandler.util.WrittenText;
+import io.github.serfhandler.advice.JsonMistakes;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CoderResult;
@@ -299,7 +299,7 @@ final class JsonReader {
   /** Returns the error where a text or a name may have no quotes. */
   private JsonException unquoted(String what) {
     int index = Math.min(at, text.length());
-    boolean isWord = found(index).isEmpty() && Character.isLetter(peek());
+    boolean isWord = JsonMistakes.at(text, index).isEmpty() && Character.isLetter(peek());
     return isWord
         ? problem(index, "expected " + what + ", found a word without double quotes")
         : expected(what);
@@ -307,41 +307,8 @@ final class JsonReader {
 
   private JsonException expected(String what) {
     int index = Math.min(at, text.length());
-    String found = found(index);
+    String found = JsonMistakes.at(text, index);
     return problem(index, "expected " + what + (found.isEmpty() ? "" : ", found " + found));
-  }
-
-  /** Names what people write instead of JSON, never what may be secret; empty for the rest. */
-  private String found(int index) {
-    if (index == text.length()) {
-      return "the end";
-    }
-    for (String word : new String[] {"NaN", "Infinity", "-Infinity", "undefined"}) {
-      if (text.startsWith(word, index)) {
-        return word + ", which JSON does not have";
-      }
-    }
-    for (String word : new String[] {"True", "False", "None"}) {
-      if (text.startsWith(word, index)) {
-        return word + " as in Python";
-      }
-    }
-    for (String mark : new String[] {"{{", "{%", "${"}) {
-      if (text.startsWith(mark, index) || text.startsWith(mark, index - 1)) {
-        return mark + " of a template that nobody has filled in";
-      }
-    }
-    return switch (text.charAt(index)) {
-      case '\'' -> "a single quote";
-      case '/' -> "a comment without an end, or a slash";
-      case '#' -> "#; comments begin with //";
-      case '<' -> WrittenText.confusing(text, index).orElse("< as in HTML or XML");
-      case '"' -> "a quote";
-      case '{', '}', '[', ']', ',', ':', ';', '+', '.' -> "'" + text.charAt(index) + "'";
-      case '\n', '\r' -> "the end of the line";
-      case '\t' -> "a tab";
-      default -> WrittenText.confusing(text, index).orElse("");
-    };
   }
 
   private JsonException problem(int index, String problem) {

@@ -1,5 +1,6 @@
 package io.github.serfhandler.source;
 
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.config.Broadcaster;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.SigningKey;
@@ -26,7 +27,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 
 /**
  * Publishes the configuration of stores. Each source has a thread {@code source-NAME}; the thread
@@ -53,16 +53,11 @@ public final class Sources implements FollowListener, AutoCloseable {
    *
    * @param deletes what happens on the nodes when a key is deleted in a store
    * @param key signs the updates; empty for unsigned ones
-   * @param hint returns which of the known products has nearly this name, with a semicolon before
-   *     it; empty if none has
    * @param rollouts has changes go from node to node; empty to publish them to all at once. Runs
    *     and ends with the sources
    */
   public record PublishSettings(
-      DeletePolicy deletes,
-      Optional<SigningKey> key,
-      BiFunction<String, List<String>, String> hint,
-      Optional<RolloutQueue> rollouts) {}
+      DeletePolicy deletes, Optional<SigningKey> key, Optional<RolloutQueue> rollouts) {}
 
   private final PublishSettings settings;
   private final Replica replica;
@@ -219,7 +214,7 @@ public final class Sources implements FollowListener, AutoCloseable {
     Map<String, String> found = new TreeMap<>();
     for (String product : replica.withKept(Set.of())) {
       if (!seenProducts.contains(product)) {
-        String hint = settings.hint().apply(product, List.copyOf(known));
+        String hint = Nearest.hint(product, List.copyOf(known));
         if (!hint.isEmpty()) { // Others may get nodes later, or are folders of other programs.
           found.put(product, hint);
         }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.source;
 
+import io.github.serfhandler.advice.SuspectText;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.UnprocessedContent;
 import io.github.serfhandler.config.Update;
@@ -67,7 +68,7 @@ public enum ValueFormat {
       throw new RejectedException("line " + e.line() + ": " + e.reason());
     }
     if (this == TEXT) {
-      WrittenText.encrypted(text)
+      SuspectText.encrypted(text)
           .ifPresent(found -> notes.accept("the nodes get " + found + " as it is"));
       UnprocessedContent.reject(new JsonText(text));
       String asItIs = new String(WrittenText.withoutUtf16(bytes), StandardCharsets.UTF_8);

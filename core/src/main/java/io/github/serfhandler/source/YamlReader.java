@@ -1,5 +1,7 @@
 package io.github.serfhandler.source;
 
+import io.github.serfhandler.advice.YamlMistakes;
+import io.github.serfhandler.advice.YamlNotes;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.json.JsonArray;
@@ -10,7 +12,6 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.WrittenText;
-import io.github.serfhandler.util.WrittenYaml;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -96,7 +97,7 @@ class YamlReader {
           "not YAML: a control character; write it as an escape in double quotes");
     } catch (MarkedYamlEngineException e) {
       throw new RejectedException(
-          "not YAML: " + place(e.getProblemMark()) + "; " + WrittenYaml.cause(text, e));
+          "not YAML: " + place(e.getProblemMark()) + "; " + YamlMistakes.cause(text, e));
     } catch (StackOverflowError e) {
       throw new RejectedException("YAML that is " + TOO_DEEP);
     } catch (RuntimeException e) {
@@ -104,7 +105,7 @@ class YamlReader {
     }
     throw new RejectedException(
         "not a YAML mapping"
-            + WrittenYaml.confusingNear(text, 0)
+            + YamlMistakes.confusingNear(text, 0)
                 .map(found -> "; " + found)
                 .orElse("; write for example \"name: value\""));
   }

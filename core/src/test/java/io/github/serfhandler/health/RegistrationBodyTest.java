@@ -74,7 +74,7 @@ class RegistrationBodyTest {
       })
   void findsChecksThatSeemToBelongToTheServiceBesideThem(String json, @Nullable String name) {
     Map<String, String> files = Map.of("a.json", json.replace('\'', '"'));
-    ServiceDefinitions read = new ServiceDefinitions(List.of(), files, (key, known) -> "");
+    ServiceDefinitions read = new ServiceDefinitions(List.of(), files);
     assertThat(read.problems()).isEmpty();
     assertThat(String.join("\n", read.warnings()))
         .startsWith(name == null ? "" : "a.json: while the check \"" + name + "\" fails")

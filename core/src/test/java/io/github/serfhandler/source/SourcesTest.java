@@ -49,11 +49,7 @@ class SourcesTest {
     FileStore files = new FileStore(clock, log.lines()::add);
     ConfigStore config = new ConfigStore(confDir, files, clock, 1, log.lines()::add);
     Sources.PublishSettings settings =
-        new Sources.PublishSettings(
-            DeletePolicy.OFF,
-            Optional.empty(),
-            (name, known) -> name.equals("shpo") ? "; did you mean " + known.get(0) + "?" : "",
-            Optional.empty());
+        new Sources.PublishSettings(DeletePolicy.OFF, Optional.empty(), Optional.empty());
     try (Sources sources =
         new Sources(
             Map.of("memory", store),

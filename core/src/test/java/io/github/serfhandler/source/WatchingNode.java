@@ -92,8 +92,7 @@ final class WatchingNode implements AutoCloseable {
                         Rollout.SOAK, Rollout.TIMEOUT, Publisher.Limits.DEFAULT, key),
                     replica));
     WorkerThread worker = new WorkerThread();
-    Sources.PublishSettings settings =
-        new Sources.PublishSettings(deletes, key, (name, known) -> "", rollouts);
+    Sources.PublishSettings settings = new Sources.PublishSettings(deletes, key, rollouts);
     Publisher publisher = new Publisher(client, Publisher.Limits.DEFAULT);
     Broadcaster broadcaster =
         new Broadcaster() {

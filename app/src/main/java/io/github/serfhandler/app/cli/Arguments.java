@@ -1,9 +1,9 @@
 package io.github.serfhandler.app.cli;
 
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.settings.FormerNames;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.client.SafeText;
 import java.util.ArrayList;
 import java.util.HashMap;

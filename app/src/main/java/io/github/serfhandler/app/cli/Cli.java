@@ -1,12 +1,12 @@
 package io.github.serfhandler.app.cli;
 
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.cli.Command.WrongSettings;
 import io.github.serfhandler.app.settings.InvalidValueException;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfException;

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.commands;
 
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
@@ -7,7 +8,6 @@ import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.app.wiring.ClusterReport;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
@@ -181,7 +181,7 @@ final class CatalogCommands {
     for (Row row : rows) {
       String name = row.product() + "/" + row.service();
       if (wanted.equals(row.service())) {
-        return "; did you mean " + name + "?";
+        return Nearest.ask(name);
       }
       names.add(row.product());
       names.add(name);

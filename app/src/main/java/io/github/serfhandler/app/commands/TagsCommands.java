@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.commands;
 
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
@@ -7,7 +8,6 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;

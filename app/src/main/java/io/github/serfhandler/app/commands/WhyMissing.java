@@ -1,6 +1,6 @@
 package io.github.serfhandler.app.commands;
 
-import io.github.serfhandler.app.text.Nearest;
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;

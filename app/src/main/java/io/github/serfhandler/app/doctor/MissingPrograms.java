@@ -1,11 +1,11 @@
 package io.github.serfhandler.app.doctor;
 
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.dev.Executables;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ScriptFile;
 import io.github.serfhandler.files.FileSpec;

@@ -1,6 +1,6 @@
 package io.github.serfhandler.app.doctor;
 
-import io.github.serfhandler.app.text.Nearest;
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.source.Checkout;

@@ -1,7 +1,7 @@
 package io.github.serfhandler.app.settings;
 
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.settings.InvalidValueException.LineError;
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.exec.Program;
 import java.time.Duration;

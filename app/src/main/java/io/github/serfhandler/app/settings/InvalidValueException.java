@@ -1,10 +1,9 @@
 package io.github.serfhandler.app.settings;
 
+import io.github.serfhandler.advice.SuspectText;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.util.WrittenText;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * A value that cannot be used. The message has the value, the reason and the remedy: {@code "30" is
@@ -25,18 +24,7 @@ public final class InvalidValueException extends IllegalArgumentException {
         SafeText.quote(value)
             + " "
             + reason
-            + confusing(value).map(found -> "; it has " + found).orElse(""));
-  }
-
-  /** Names the first character of a text that is often taken for another one, or for none. */
-  static Optional<String> confusing(String text) {
-    for (int i = 0; i < text.length(); i++) {
-      Optional<String> found = WrittenText.confusing(text, i);
-      if (found.isPresent()) {
-        return found;
-      }
-    }
-    return Optional.empty();
+            + SuspectText.confusing(value).map(found -> "; it has " + found).orElse(""));
   }
 
   InvalidValueException(int line, String message) {

@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.settings;
 
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.health.LocalService;
 import io.github.serfhandler.health.ServiceDefinitions;
@@ -65,7 +64,7 @@ record ServicesDir(Map<String, String> texts, List<LocalService> services, List<
       problems.add(
           SafeText.escape(directory.toString()) + " is no directory that this user can read");
     }
-    ServiceDefinitions found = new ServiceDefinitions(configured, texts, Nearest::hint);
+    ServiceDefinitions found = new ServiceDefinitions(configured, texts);
     found.warnings().forEach(line -> LOG.log(Level.WARNING, "services_dir: " + line));
     problems.addAll(found.problems());
     return new ServicesDir(texts, found.services(), problems);

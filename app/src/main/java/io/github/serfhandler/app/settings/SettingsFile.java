@@ -1,8 +1,8 @@
 package io.github.serfhandler.app.settings;
 
+import io.github.serfhandler.advice.YamlMistakes;
 import io.github.serfhandler.app.settings.InvalidValueException.LineError;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.util.WrittenYaml;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -77,7 +77,7 @@ final class SettingsFile {
       problems.add(new LineError(line, "a control character that YAML does not allow; remove it"));
     } catch (MarkedYamlEngineException e) {
       int line = e.getProblemMark().isPresent() ? e.getProblemMark().get().getLine() + 1 : 1;
-      problems.add(new LineError(line, "not YAML: " + WrittenYaml.cause(text, e)));
+      problems.add(new LineError(line, "not YAML: " + YamlMistakes.cause(text, e)));
     } catch (YamlEngineException | StackOverflowError e) {
       problems.add(new LineError(1, "too many aliases or levels; is it the right file?"));
     } catch (InvalidValueException e) {

@@ -1,8 +1,9 @@
 package io.github.serfhandler.app.settings;
 
+import io.github.serfhandler.advice.Nearest;
+import io.github.serfhandler.advice.SuspectText;
 import io.github.serfhandler.app.settings.FormerNames.FormerName;
 import io.github.serfhandler.app.settings.InvalidValueException.LineError;
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.rule.Rule;
 import java.io.IOException;
@@ -329,7 +330,7 @@ public final class SettingsLoader {
    * @param above the group before it, if that has nothing in it; else empty
    */
   private static String hint(String key, String above) {
-    Optional<String> confusing = InvalidValueException.confusing(key);
+    Optional<String> confusing = SuspectText.confusing(key);
     if (confusing.isPresent()) {
       return "; it has " + confusing.get();
     }
@@ -339,7 +340,7 @@ public final class SettingsLoader {
         return "; to be " + setting + ", it must be indented below " + above + ":";
       }
       if (setting.flag().equals(key) || setting.variable().equals(key)) {
-        return "; did you mean " + setting + "?";
+        return Nearest.ask(setting.toString());
       }
       keys.add(setting.key());
       keys.add(setting.key().split("\\.", 2)[0]);

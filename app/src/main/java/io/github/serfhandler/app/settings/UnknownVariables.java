@@ -1,7 +1,7 @@
 package io.github.serfhandler.app.settings;
 
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.settings.FormerNames.FormerName;
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.client.SafeText;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -62,9 +62,7 @@ public final class UnknownVariables {
       if (meant.isPresent() || !onlyMisspelt) {
         lines.add(
             "the variable %s has no effect%s"
-                .formatted(
-                    SafeText.escape(name),
-                    meant.map(word -> "; did you mean " + word + "?").orElse("")));
+                .formatted(SafeText.escape(name), meant.map(Nearest::ask).orElse("")));
       }
     }
     return lines;

@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.settings;
 
-import io.github.serfhandler.app.text.Nearest;
+import io.github.serfhandler.advice.MeantValue;
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.client.SafeText;
@@ -69,12 +70,7 @@ public final class ValueTypes {
           }
         }
         String known = placeholder.replace("|", ", ");
-        String hint = Nearest.hint(text, words);
-        for (String word : words) { // As in "warning".
-          boolean isLonger = hint.isEmpty() && word.length() > 3 && text.startsWith(word);
-          hint = isLonger ? "; did you mean " + word + "?" : hint;
-        }
-        throw new InvalidValueException(text, "is not one of " + known + hint);
+        throw new InvalidValueException(text, "is not one of " + known + Nearest.hint(text, words));
       }
 
       @Override
@@ -315,9 +311,18 @@ public final class ValueTypes {
               text,
               isPortTooHigh
                   ? "has a port above " + Addresses.MAX_PORT + "; write " + example
-                  : "is not HOST:PORT; write " + MeantValue.address(text, this).orElse(example));
+                  : "is not HOST:PORT; write "
+                      + MeantValue.address(text, this::isValid).orElse(example));
         }
         return InetSocketAddress.createUnresolved(name, (int) port);
+      }
+
+      private boolean isValid(String text) {
+        try {
+          return parse(text).getPort() > 0;
+        } catch (InvalidValueException e) {
+          return false;
+        }
       }
 
       @Override

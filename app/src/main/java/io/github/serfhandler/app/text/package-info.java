@@ -1,4 +1,4 @@
-/** Makes text from the network safe to print, and finds the nearest word to a misspelt one. */
+/** Parts of what several commands print: differences, lists of nodes, words of a shell. */
 @NullMarked
 package io.github.serfhandler.app.text;
 

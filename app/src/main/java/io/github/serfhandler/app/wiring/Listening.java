@@ -3,7 +3,6 @@ package io.github.serfhandler.app.wiring;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.app.wiring.Lifecycle.Part;
 import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.SerfClient;
@@ -140,7 +139,6 @@ public final class Listening {
                 new Sources.PublishSettings(
                     settings.value(SettingsTable.WATCH_DELETES),
                     Wiring.ownSigningKey(settings),
-                    Nearest::hint,
                     settings.value(SettingsTable.WATCH_ROLLING)
                         ? Optional.of(rollouts(client, services))
                         : Optional.empty()),

@@ -1,10 +1,10 @@
 package io.github.serfhandler.app.wiring;
 
 import com.google.errorprone.annotations.FormatMethod;
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
@@ -114,8 +114,11 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
             .ifPresent(
                 near ->
                     warn(
-                        "%s: %s: no node has the product %s; did you mean %s?",
-                        settings.origin(SettingsTable.SERVICES), service, product, near));
+                        "%s: %s: no node has the product %s%s",
+                        settings.origin(SettingsTable.SERVICES),
+                        service,
+                        product,
+                        Nearest.ask(near)));
       }
     }
   }
@@ -154,9 +157,8 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
         for (String other : snapshot.catalog().products()) { // shop1 beside shop2 is no mistake.
           if (other.equalsIgnoreCase(product) && !other.equals(product)) {
             warn(
-                "the tag products of this node: no other node belongs to the product %s;"
-                    + " did you mean %s?",
-                product, other);
+                "the tag products of this node: no other node belongs to the product %s%s",
+                product, Nearest.ask(other));
           }
         }
       }
@@ -175,7 +177,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
   }
 
   private void warnOfTag(String tag, String meant) {
-    warn("the tag %s of this node has no effect; did you mean %s?", SafeText.escape(tag), meant);
+    warn("the tag %s of this node has no effect%s", SafeText.escape(tag), Nearest.ask(meant));
   }
 
   /** Finds tags such as {@code shop.web.wieght}. */
@@ -317,8 +319,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     if (!keys.contains(name)) {
       Nearest.to(name, keys)
           .ifPresent(
-              near ->
-                  warn("%s: there is no configuration %s; did you mean %s?", place, name, near));
+              near -> warn("%s: there is no configuration %s%s", place, name, Nearest.ask(near)));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.commands.config;
 
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
@@ -9,7 +10,6 @@ import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.text.LineDiff;
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStore.Drift;

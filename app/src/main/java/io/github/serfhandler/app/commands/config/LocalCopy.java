@@ -1,10 +1,10 @@
 package io.github.serfhandler.app.commands.config;
 
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.client.SafeText;

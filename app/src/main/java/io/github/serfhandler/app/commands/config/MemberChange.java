@@ -1,8 +1,8 @@
 package io.github.serfhandler.app.commands.config;
 
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.UsageException;
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.app.text.ShellWord;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.RejectedException;

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.commands.config;
 
+import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
@@ -10,7 +11,6 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
-import io.github.serfhandler.app.text.Nearest;
 import io.github.serfhandler.app.text.NodeReasons;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.NaturalOrder;

@@ -2,6 +2,8 @@ package io.github.serfhandler.app.commands.config;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.github.serfhandler.advice.Nearest;
+import io.github.serfhandler.advice.SuspectText;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
@@ -18,7 +20,6 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.source.ValueFormat;
 import io.github.serfhandler.util.Names;
-import io.github.serfhandler.util.WrittenText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -73,8 +74,7 @@ final class PublishCommands {
             : Optional.empty();
     String name = LocalCopy.withoutEnding(key);
     if (!name.equals(key.name()) && local.store().newest(key).isEmpty()) {
-      invocation.warn(
-          "the file of %s is %s.json; did you mean %s?".formatted(key, key.name(), name));
+      invocation.warn("the file of %s is %s.json%s".formatted(key, key.name(), Nearest.ask(name)));
     }
     local.checkSchemas(key, content);
     warnOfChangedNumbers(invocation, key, local.store(), base, content);
@@ -119,7 +119,7 @@ final class PublishCommands {
       // Not guessed: the error message of a program that has failed is YAML, too.
       String hint =
           e.reason().startsWith("not JSON: line 1, column 1:")
-                  && WrittenText.confusing(new String(bytes, ISO_8859_1), 0).isEmpty()
+                  && SuspectText.confusing(new String(bytes, ISO_8859_1), 0).isEmpty()
               ? "; YAML must come from a file whose name ends in .yml or .yaml"
               : "";
       throw new FailedException(name + ": " + e.reason() + hint, e);

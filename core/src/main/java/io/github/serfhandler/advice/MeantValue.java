@@ -1,6 +1,5 @@
-package io.github.serfhandler.app.settings;
+package io.github.serfhandler.advice;
 
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.DateTimeException;
@@ -8,6 +7,7 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -15,13 +15,13 @@ import java.util.regex.Pattern;
  * Finds what somebody meant with a value that cannot be used, for messages: {@code 10sec} is {@code
  * 10s}. Stateless.
  */
-final class MeantValue {
+public final class MeantValue {
   private static final Pattern IN_HOME = Pattern.compile("(?:~|\\$HOME|\\$\\{HOME})(/[^$]*)?");
 
   private MeantValue() {}
 
   /** Returns a duration in the units of other programs, as {@code 1.5h}, {@code 30 min}. */
-  static Optional<Duration> duration(String text) {
+  public static Optional<Duration> duration(String text) {
     String typed = text.strip().toLowerCase(Locale.ROOT);
     if (typed.startsWith("p")) {
       try {
@@ -55,7 +55,7 @@ final class MeantValue {
   }
 
   /** Returns a fraction that is written as {@code 50%} or {@code 0,5}. */
-  static Optional<String> fraction(String text) {
+  public static Optional<String> fraction(String text) {
     Matcher percent = Pattern.compile("(\\d{1,2})\\s*%").matcher(text);
     if (percent.matches()) {
       return Optional.of(String.valueOf(Integer.parseInt(percent.group(1)) / 100.0));
@@ -64,34 +64,26 @@ final class MeantValue {
   }
 
   /** Returns the address of a server, or several, that an almost valid text means. */
-  static Optional<String> address(String text, ValueType<InetSocketAddress> type) {
+  public static Optional<String> address(String text, Predicate<String> isValid) {
     String bare = text.strip().replaceFirst("^\\w+://", "").replaceFirst("/$", "");
     int colon = bare.lastIndexOf(':');
     String meant = bare;
     if (bare.matches("\\*?:?\\d{1,5}")) {
       String port = bare.replaceAll("\\D", "");
-      return isAddress("0.0.0.0:" + port, type)
+      return isValid.test("0.0.0.0:" + port)
           ? Optional.of("127.0.0.1:" + port + ", or 0.0.0.0:" + port + " for all addresses")
           : Optional.empty();
     } else if (bare.indexOf(':') != colon && !bare.startsWith("[")) {
       meant = "[" + bare.substring(0, colon) + "]" + bare.substring(colon);
     }
-    return Optional.of(meant).filter(address -> !address.equals(text) && isAddress(address, type));
-  }
-
-  private static boolean isAddress(String text, ValueType<InetSocketAddress> type) {
-    try {
-      return type.parse(text).getPort() > 0;
-    } catch (InvalidValueException e) {
-      return false;
-    }
+    return Optional.of(meant).filter(address -> !address.equals(text) && isValid.test(address));
   }
 
   /**
    * Returns what keeps a path from being the one that is meant, with the remedy, so that no
    * directory with the name {@code ~} is made; empty if nothing does. One that exists is meant so.
    */
-  static String problem(Path path) {
+  public static String problem(Path path) {
     Path above = path.isAbsolute() ? path.getRoot() : Path.of("");
     for (Path part : path) {
       above = above.resolve(part);
@@ -128,6 +120,6 @@ final class MeantValue {
     return c <= ' '
         || c == '"'
         || c == '\''
-        || (c >= '\u0080' && InvalidValueException.confusing(String.valueOf(c)).isPresent());
+        || (c >= '\u0080' && SuspectText.confusing(String.valueOf(c)).isPresent());
   }
 }

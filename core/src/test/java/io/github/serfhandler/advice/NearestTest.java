@@ -1,4 +1,4 @@
-package io.github.serfhandler.app.text;
+package io.github.serfhandler.advice;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,8 +1,6 @@
-package io.github.serfhandler.source;
+package io.github.serfhandler.advice;
 
-import io.github.serfhandler.json.JsonNumber;
 import io.github.serfhandler.util.Names;
-import io.github.serfhandler.util.WrittenText;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -16,7 +14,7 @@ import org.snakeyaml.engine.v2.nodes.ScalarNode;
  * The lines of a YAML document in which other programs read something else, such as {@code NO},
  * which is false in YAML 1.1. Confined to one thread.
  */
-final class YamlNotes {
+public final class YamlNotes {
   /** What other programs may read. */
   private enum Kind {
     NUMBER("text, not a number,"),
@@ -44,18 +42,21 @@ final class YamlNotes {
 
   private final Map<Kind, List<Integer>> lines = new EnumMap<>(Kind.class);
 
+  /** Creates the notes of a document that has not been read yet. */
+  public YamlNotes() {}
+
   /** Notes a scalar that was read as a number. */
-  void number(ScalarNode scalar) {
+  public void number(ScalarNode scalar) {
     String text = scalar.getValue();
     if (LIKE_A_VERSION.matcher(text).matches()) {
       add(Kind.ZERO, scalar);
-    } else if (text.indexOf('.') < 0 && !JsonNumber.of(text).isInteger()) {
+    } else if (text.indexOf('.') < 0 && (text.contains("e") || text.contains("E"))) {
       add(Kind.EXPONENT, scalar); // Helm writes 1e+06 for 1000000.
     }
   }
 
   /** Notes a scalar that was read as null: {@code color: #fff} is one. */
-  void nothing(ScalarNode scalar) {
+  public void nothing(ScalarNode scalar) {
     Mark start = scalar.getStartMark().orElseThrow();
     int[] text = start.getBuffer();
     int at = start.getPointer();
@@ -72,7 +73,7 @@ final class YamlNotes {
   }
 
   /** Notes a key, which is always text. */
-  void key(ScalarNode key) {
+  public void key(ScalarNode key) {
     String text = key.getValue();
     if (key.isPlain() && !text.isEmpty() && (isOdd(text, 0) || isOdd(text, text.length() - 1))) {
       add(Kind.ODD, key);
@@ -80,11 +81,11 @@ final class YamlNotes {
   }
 
   private static boolean isOdd(String text, int index) {
-    return text.charAt(index) > '\u007f' && WrittenText.confusing(text, index).isPresent();
+    return text.charAt(index) > '\u007f' && SuspectText.confusing(text, index).isPresent();
   }
 
   /** Notes a scalar that was read as text. */
-  void text(ScalarNode scalar) {
+  public void text(ScalarNode scalar) {
     String text = scalar.getValue();
     if (!scalar.isPlain() || text.isEmpty()) {
       return;
@@ -112,7 +113,7 @@ final class YamlNotes {
   }
 
   /** Returns them in one line, with the remedy and without any value; empty if there are none. */
-  Optional<String> text() {
+  public Optional<String> text() {
     if (lines.isEmpty()) {
       return Optional.empty();
     }

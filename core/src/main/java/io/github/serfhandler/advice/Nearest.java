@@ -1,10 +1,13 @@
-package io.github.serfhandler.app.text;
+package io.github.serfhandler.advice;
 
 import java.text.Normalizer;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds the word that a user probably meant. Stateless. */
+/**
+ * Finds the name that a user probably meant: of a command, option, setting, tag, product, key or
+ * node. All of them have the one rule of {@link #to}. Stateless.
+ */
 public final class Nearest {
   private Nearest() {}
 
@@ -49,7 +52,12 @@ public final class Nearest {
   /** Returns {@code "; did you mean WORD?"}, or an empty text if no word is near. */
   public static String hint(String typed, List<String> words) {
     Optional<String> word = to(typed, words);
-    return word.isPresent() ? "; did you mean " + word.get() + "?" : "";
+    return word.isPresent() ? ask(word.get()) : "";
+  }
+
+  /** Returns {@code "; did you mean WORD?"}, for a caller that knows the word. */
+  public static String ask(String word) {
+    return "; did you mean " + word + "?";
   }
 
   private static int edits(String a, String b) {

@@ -1,4 +1,4 @@
-package io.github.serfhandler.util;
+package io.github.serfhandler.advice;
 
 import java.util.List;
 import java.util.Optional;
@@ -9,8 +9,8 @@ import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
  * Says what is wrong with a text that is not YAML, in the words of those who wrote it. Unlike those
  * of the library, the messages quote nothing of the text, which may be secret. Stateless.
  */
-public final class WrittenYaml {
-  private WrittenYaml() {}
+public final class YamlMistakes {
+  private YamlMistakes() {}
 
   /** Returns the cause and the remedy in one line, without the place that the library names. */
   public static String cause(String text, MarkedYamlEngineException error) {
@@ -95,7 +95,7 @@ public final class WrittenYaml {
   }
 
   /**
-   * Returns the first character that is {@linkplain WrittenText#confusing often taken for another},
+   * Returns the first character that is {@linkplain SuspectText#confusing often taken for another},
    * or a tab before the text, of a line or of the one before it: {@code line 2 has a tab, which
    * cannot indent, in column 1}.
    *
@@ -113,7 +113,7 @@ public final class WrittenYaml {
                 : isTemplate(line, at)
                     ? Optional.of(
                         line.substring(at, at + 2) + " of a template that nobody has filled in")
-                    : WrittenText.confusing(line, at);
+                    : SuspectText.confusing(line, at);
         if (found.isPresent()) {
           return Optional.of("line %d has %s, in column %d".formatted(i + 1, found.get(), at + 1));
         }

@@ -1,0 +1,19 @@
+/**
+ * Explains wrong input, and guesses what was meant. Those who read input decide what is valid; they
+ * come here for the rest of the message. No message quotes a value, which may be secret, except as
+ * the proposal of {@link io.github.serfhandler.advice.MeantValue}.
+ *
+ * <ul>
+ *   <li>An unknown name: {@link io.github.serfhandler.advice.Nearest}, the only "did you mean".
+ *   <li>A duration, address or path: {@link io.github.serfhandler.advice.MeantValue}.
+ *   <li>An invisible character, or what a tool has left in a text: {@link
+ *       io.github.serfhandler.advice.SuspectText}.
+ *   <li>A document: {@link io.github.serfhandler.advice.JsonMistakes}, {@link
+ *       io.github.serfhandler.advice.YamlMistakes} and, if it is valid but ambiguous, {@link
+ *       io.github.serfhandler.advice.YamlNotes}.
+ * </ul>
+ */
+@NullMarked
+package io.github.serfhandler.advice;
+
+import org.jspecify.annotations.NullMarked;
