@@ -127,10 +127,10 @@ public final class FilesProgram {
   /** Returns what is pending after the files were written. */
   private static String follow(ManagedFiles files, PassResult pass) {
     files.offer(pass.snapshot());
-    while (files.pending().startsWith("updating")) {
+    while (files.progress().reason().startsWith("updating")) {
       LockSupport.parkNanos(100_000);
     }
-    return files.pending();
+    return files.progress().reason();
   }
 
   /** Writes the files as {@code members} and {@code render --once} do. */

@@ -102,7 +102,7 @@ final class FileGroup {
   private long updateCount;
   private long rejectedCount;
   private volatile GroupStatus status;
-  private volatile String pending = "";
+  private volatile Progress services = Progress.DONE;
 
   /** Whether each change is written at once, without any program. */
   private final boolean simple;
@@ -248,7 +248,7 @@ final class FileGroup {
       }
     } finally {
       status = currentStatus();
-      pending = currentPending();
+      services = currentServices();
       stepping = false;
       context.groups.stepped();
       synchronized (this) {
@@ -293,7 +293,8 @@ final class FileGroup {
   @SuppressWarnings("ReferenceEquality") // See offer().
   private void receive() {
     if (offered.get() != null) {
-      pending = isBroken() ? "" : UPDATING + this; // Before it is taken: see pending().
+      // Before it is taken: see progress().
+      services = isBroken() ? Progress.DONE : Progress.underWay(UPDATING + this);
     }
     Snapshot next = offered.getAndSet(null);
     if (next == null) {
@@ -406,80 +407,45 @@ final class FileGroup {
   }
 
   /**
-   * Returns why the services in the files, or in the programs that read them, may be older than the
-   * last offered snapshot; empty if they are not. One line, since other nodes ask for it. Any
-   * thread may ask.
+   * Returns whether the services in the files, and in the programs that read them, are those of the
+   * last offered snapshot. Any thread may ask.
    */
-  String pending() {
+  Progress progress() {
     if (members.stream().noneMatch(member -> member.showsServices)
         || (command != null && command.isAwaitingDrain())) {
-      return ""; // Its command may restart a service, which waits until no node uses it.
+      return Progress.DONE; // Its command may restart a service, which waits until no node uses it.
     }
-    return offered.get() != null && !isBroken() ? UPDATING + this : pending;
+    return offered.get() != null && !isBroken() ? Progress.underWay(UPDATING + this) : services;
   }
 
-  /**
-   * Returns which effect of a change of this key is not done, and why; empty if all are. One line
-   * without configuration. Any thread may ask.
-   */
-  String pending(String key) {
-    Set<String> keys = Set.of(key);
+  /** Returns how far the effects of the last change of a key are. Any thread may ask. */
+  Progress progress(String key) {
+    Progress all = Progress.DONE;
+    boolean isShown = false;
     for (GroupFile member : members) {
-      if (member.isOutdated(keys, /* orFails= */ false)) {
-        return UPDATING + member;
-      } else if (member.shows(keys) && !member.problem.isSolved()) {
-        return member.reason();
+      if (member.shows(Set.of(key))) {
+        isShown = true;
+        all = all.and(member.progress());
       }
     }
-    if (command == null) {
-      return "";
-    }
-    boolean follows = command.pendingKeys().contains(key) || (command.isMarked() && shows(key));
-    return follows ? command.reason() : "";
+    return command == null ? all : all.and(command.progress(key, isShown));
   }
 
-  /**
-   * Returns why a file that shows this key cannot be made, or why the command failed; empty if that
-   * is not known. What only takes long is no failure. Any thread may ask.
-   */
-  String failure(String key) {
-    for (GroupFile member : members) {
-      if (member.shows(Set.of(key))
-          && (member.state == GroupStatus.State.REJECTED
-              || member.state == GroupStatus.State.FAILED)) {
-        return member.reason();
-      }
-    }
-    return command != null && command.hasFailed() && uses(key) ? command.reason() : "";
-  }
-
-  /** See {@link ManagedFiles#isStuck}. Any thread may ask. */
-  boolean isStuck(String key) {
-    return !failure(key).isEmpty()
-        || members.stream()
-            .anyMatch(member -> member.shows(Set.of(key)) && !member.problem.isSolved());
-  }
-
-  /** Returns whether a file may show this key, or the command handles it. Any thread may ask. */
-  boolean uses(String key) {
-    return shows(key) || (command != null && command.pendingKeys().contains(key));
-  }
-
-  private String currentPending() {
+  private Progress currentServices() {
     if (isBroken()) {
-      return "";
+      return Progress.DONE;
     }
     for (GroupFile member : members) {
-      String reason = member.pending();
-      if (!reason.isEmpty()) {
-        return reason;
+      Progress progress = member.services();
+      if (!progress.isDone()) {
+        return progress;
       }
     }
     // A program that does not run needs no reload: it reads its file when it starts.
     if (command == null || members.stream().allMatch(GroupFile::isStopped)) {
-      return "";
+      return Progress.DONE;
     }
-    return command.isMarked() || command.isScheduled() ? command.reason() : "";
+    return command.isMarked() || command.isScheduled() ? command.progress() : Progress.DONE;
   }
 
   /** See {@link ManagedFiles#finish}. Any thread may call this. */
@@ -648,16 +614,34 @@ final class FileGroup {
       return Files.exists(spec.path());
     }
 
-    String pending() {
-      if (wanted == null) {
-        return "";
-      } else if (program != null && !program.follows(wanted)) {
-        return UPDATING + this;
-      } else if (program != null && !program.isStopped()) {
-        return program.problem().reason(); // It counts: it may not read the file again.
+    Progress progress() {
+      boolean isBeingMade = updating || keys == null || spec.renderer().isStale();
+      Progress last = last();
+      return isBeingMade ? last.and(Progress.underWay(UPDATING + this)) : last;
+    }
+
+    private Progress last() {
+      String reason = reason();
+      if (reason.isEmpty()) {
+        return Progress.DONE;
       }
-      boolean waitsForChanges = state == GroupStatus.State.WAITING && problem.isSolved();
-      return waitsForChanges ? UPDATING + this : state == GroupStatus.State.WAITING ? "" : reason();
+      return state == GroupStatus.State.WAITING
+          ? new Progress(Progress.Stage.BLOCKED, reason)
+          : Progress.failed(reason);
+    }
+
+    Progress services() {
+      if (wanted == null) {
+        return Progress.DONE;
+      } else if (program != null && !program.follows(wanted)) {
+        return Progress.underWay(UPDATING + this);
+      } else if (program != null && !program.isStopped()) {
+        String reason = program.problem().reason(); // It counts: it may not read the file again.
+        return reason.isEmpty() ? Progress.DONE : Progress.failed(reason);
+      } else if (state == GroupStatus.State.WAITING) {
+        return problem.isSolved() ? Progress.underWay(UPDATING + this) : Progress.DONE;
+      }
+      return last();
     }
 
     /** Returns whether only a program reads it that does not run. */

@@ -100,30 +100,21 @@ final class FileGroups {
     notifyAll();
   }
 
-  /**
-   * Waits until all effects of the last change of a key are done.
-   *
-   * @return what is not done after the timeout, and why; empty if all is done
-   */
-  synchronized String await(String key, Duration timeout) throws InterruptedException {
+  /** Waits until all effects of the last change of a key are done, at most so long. */
+  synchronized Progress await(String key, Duration timeout) throws InterruptedException {
     long end = System.nanoTime() + timeout.toNanos();
     while (true) {
-      String reason = pending(key);
+      Progress progress = progress(key);
       long left = end - System.nanoTime();
-      if (reason.isEmpty() || left <= 0) {
-        return reason;
+      if (progress.isDone() || left <= 0) {
+        return progress;
       }
       wait(left / 1_000_000 + 1);
     }
   }
 
-  private String pending(String key) {
-    for (FileGroup group : all) {
-      String reason = group.pending(key);
-      if (!reason.isEmpty()) {
-        return reason;
-      }
-    }
-    return "";
+  /** Returns how far the effects of the last change of a key are. */
+  Progress progress(String key) {
+    return all.stream().map(group -> group.progress(key)).reduce(Progress.DONE, Progress::and);
   }
 }

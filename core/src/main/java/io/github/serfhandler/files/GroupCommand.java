@@ -404,6 +404,22 @@ final class GroupCommand {
     return followUp == null ? Set.of() : followUp.pendingKeys();
   }
 
+  /** Returns how far a run is that is needed. Any thread may ask. */
+  Progress progress() {
+    return failed ? Progress.failed(reason()) : Progress.underWay(reason());
+  }
+
+  /**
+   * Returns how far it is with the last change of a key. Any thread may ask.
+   *
+   * @param isShown whether one of its files may show the key
+   */
+  Progress progress(String key, boolean isShown) {
+    return (isShown && (marked || failed)) || pendingKeys().contains(key)
+        ? progress()
+        : Progress.DONE;
+  }
+
   /**
    * Returns why it has not succeeded yet, in one line for other nodes. The commands of rules may
    * print configuration, so their output stays here. Any thread may ask.

@@ -15,13 +15,9 @@ public interface KeyReaders {
     return List.of();
   }
 
-  /**
-   * Returns why one does not work with the present version of a key; empty if all do.
-   *
-   * @param onlyFailures whether to leave out what only needs time
-   */
-  default String pending(String key, boolean onlyFailures) {
-    return "";
+  /** Returns whether they work with the present version of a key. */
+  default Progress progress(String key) {
+    return Progress.DONE;
   }
 
   /** See {@link ManagedFiles#takesTurns}. */

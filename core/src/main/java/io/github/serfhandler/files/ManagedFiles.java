@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Each file has a thread of its own, so that a slow template, program, disk or network share
  * holds up nothing else. Files and rules with the same command share a thread, which runs one
  * program at a time; see {@link GroupCommand} for when. A change of the configuration first gets
- * into all files that show it, then commands run, then {@link #pending(String, Duration)} says that
- * all is done. Files that somebody edits or deletes are written again with the next snapshot. A
- * reload that is pending when this is closed, or when the process crashes, runs at the next start.
+ * into all files that show it, then commands run, then {@link #progress(String)} says that all is
+ * done. Files that somebody edits or deletes are written again with the next snapshot. A reload
+ * that is pending when this is closed, or when the process crashes, runs at the next start.
  */
 public final class ManagedFiles implements AutoCloseable {
   /** The name of the status file in {@link OwnFile#FOLDER}. */
@@ -282,18 +282,13 @@ public final class ManagedFiles implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns why a file, or a program that reads it, may be older than the last offered snapshot;
-   * empty if none is.
-   */
-  public String pending() {
-    for (Worker worker : workers) {
-      String reason = worker.group.pending();
-      if (!reason.isEmpty()) {
-        return reason;
-      }
-    }
-    return "";
+  /** Returns how far the files, and the programs that read them, are with the last snapshot. */
+  public Progress progress() {
+    return workers.stream()
+        .map(worker -> worker.group.progress())
+        .filter(progress -> !progress.isDone())
+        .findFirst()
+        .orElse(Progress.DONE);
   }
 
   /** Returns what the load balancers that read the files do not reach. */
@@ -309,44 +304,19 @@ public final class ManagedFiles implements AutoCloseable {
     return workers.stream().anyMatch(worker -> worker.group.shows(key)) || !readers(key).isEmpty();
   }
 
-  /**
-   * Returns why an effect of the last change of a key failed, without what is only not done yet;
-   * empty if none did.
-   *
-   * @param key as {@code PRODUCT/KEY}
-   */
-  public String failure(String key) {
-    for (Worker worker : workers) {
-      String reason = worker.group.failure(key);
-      if (!reason.isEmpty()) {
-        return reason;
-      }
-    }
-    return readers.pending(key, /* onlyFailures= */ true);
+  /** Returns how far the effects of the last change of a key, {@code PRODUCT/KEY}, are. */
+  public Progress progress(String key) {
+    return groups.progress(key).and(readers.progress(key));
   }
 
   /**
-   * Returns whether an effect of the last change of a key needs more than time: it has failed, or a
-   * file waits for another key.
+   * Waits until the files and commands that follow a key are done, and returns its {@link
+   * #progress(String) progress}.
    *
-   * @param key as {@code PRODUCT/KEY}
-   */
-  public boolean isStuck(String key) {
-    return workers.stream().anyMatch(worker -> worker.group.isStuck(key))
-        || !readers.pending(key, /* onlyFailures= */ true).isEmpty();
-  }
-
-  /**
-   * Waits until all effects of the last change of a key are done on this node: files show it,
-   * programs have reloaded them, and commands have run.
-   *
-   * @param key as {@code PRODUCT/KEY}
    * @param timeout the longest time to wait
-   * @return what is not done and why, in one line without configuration; empty if all is done
    */
-  public String pending(String key, Duration timeout) throws InterruptedException {
-    String reason = groups.await(key, timeout);
-    return reason.isEmpty() ? readers.pending(key, /* onlyFailures= */ false) : reason;
+  public Progress await(String key, Duration timeout) throws InterruptedException {
+    return groups.await(key, timeout).and(readers.progress(key));
   }
 
   /**

@@ -2,12 +2,12 @@ package io.github.serfhandler.rollout;
 
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.files.ManagedFiles;
+import io.github.serfhandler.files.Progress;
 import io.github.serfhandler.health.HealthStatus;
 import io.github.serfhandler.health.LocalServices;
 import io.github.serfhandler.health.ServiceProof;
 import io.github.serfhandler.health.ServiceState;
 import io.github.serfhandler.rollout.NodeTurn.Effects;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -66,7 +66,10 @@ public final class NodeEffects {
   Change before(Key key) {
     ServiceProof proof = services.proof();
     Set<String> broken = new HashSet<>(proof.brokenBefore());
-    broken.add(files.failure(key.toString()));
+    Progress progress = files.progress(key.toString());
+    if (progress.hasFailed()) {
+      broken.add(progress.reason());
+    }
     broken.remove("");
     return new Change(key.toString(), broken, proof);
   }
@@ -131,16 +134,13 @@ public final class NodeEffects {
     }
 
     Observation observe() throws InterruptedException {
-      String failure = files.failure(key);
-      if (!failure.isEmpty() && !brokenBefore.contains(failure)) {
-        return new Observation(Effects.FAILED, failure + brokenSince());
+      Progress progress = files.progress(key);
+      if (progress.hasFailed() && !brokenBefore.contains(progress.reason())) {
+        return new Observation(Effects.FAILED, progress.reason() + brokenSince());
       }
       // Later the same files may follow other changes of the cluster.
-      if (!isDone && failure.isEmpty()) {
-        String pending = files.pending(key, Duration.ZERO);
-        if (!pending.isEmpty()) {
-          return new Observation(Effects.PENDING, pending);
-        }
+      if (!isDone && !progress.isDone() && !progress.hasFailed()) {
+        return new Observation(Effects.PENDING, progress.reason());
       }
       if (!isDone) {
         isDone = true;

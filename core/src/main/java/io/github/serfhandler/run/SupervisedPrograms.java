@@ -8,6 +8,7 @@ import io.github.serfhandler.files.Directories;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.KeyReaders;
 import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.files.Progress;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
@@ -85,18 +86,20 @@ public final class SupervisedPrograms implements KeyReaders {
   }
 
   @Override
-  public String pending(String key, boolean onlyFailures) {
+  public Progress progress(String key) {
     List<Report> all = reports(key);
     long number = all.isEmpty() ? -1 : number(Key.parse(key));
+    Progress progress = Progress.DONE;
     for (Report report : all) {
-      boolean isCurrent = Objects.equals(report.versions().get(key), number);
-      if (onlyFailures
-          ? isCurrent && report.isFailure()
-          : !isCurrent || !report.reason().isEmpty()) {
-        return isCurrent ? report.reason() : report.program() + " does not have it yet";
+      if (!Objects.equals(report.versions().get(key), number)) {
+        progress = progress.and(Progress.underWay(report.program() + " does not have it yet"));
+      } else if (!report.reason().isEmpty()) {
+        Progress.Stage stage =
+            report.isFailure() ? Progress.Stage.FAILED : Progress.Stage.UNDER_WAY;
+        progress = progress.and(new Progress(stage, report.reason()));
       }
     }
-    return "";
+    return progress;
   }
 
   private long number(Key key) {

@@ -155,7 +155,7 @@ class ChangeCommandsTest {
     outcome =
         () -> {
           commands.files.give(TextRenderer.snapshot("while it runs"));
-          pending.add(commands.files.pending());
+          pending.add(commands.files.progress().reason());
           return exited(0);
         };
     commands.changed(new Key("shop", "a"), version(1));
@@ -219,7 +219,7 @@ class ChangeCommandsTest {
       commands.changed(new Key("shop", "db"), version(2));
       long changed = Duration.ofNanos(now - START).toSeconds();
       pass(commands, Duration.ofSeconds(2));
-      reasons.add(commands.files.pending("shop/db", Duration.ZERO));
+      reasons.add(commands.files.progress("shop/db").reason());
       pass(commands, Duration.ofMinutes(11));
       seconds.add(runs.get(1).at() / 1000 - changed);
       runs.clear();

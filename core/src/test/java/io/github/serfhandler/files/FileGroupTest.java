@@ -363,7 +363,7 @@ class FileGroupTest {
         .asString()
         .contains("judge status 1: its output is not logged")
         .doesNotContain("said so");
-    assertThat(fixture.group.pending()).endsWith(" judge status 1");
+    assertThat(fixture.group.progress().reason()).endsWith(" judge status 1");
   }
 
   @Test
@@ -416,7 +416,7 @@ class FileGroupTest {
     fixture.outcome =
         what -> {
           fixture.group.offer(TextRenderer.snapshot("without the service"));
-          pending.add(fixture.group.pending());
+          pending.add(fixture.group.progress().reason());
           return FileGroupFixture.exited(0);
         };
     fixture.offer("0");
@@ -436,12 +436,12 @@ class FileGroupTest {
             fixture.now += Duration.ofSeconds(1).toNanos();
             long drainedAt = fixture.now;
             fixture.groups.drains(() -> drainedAt);
-            pending.add(fixture.group.pending());
+            pending.add(fixture.group.progress().reason());
             fixture.now += Duration.ofSeconds(3).toNanos();
             fixture.groups.drains(() -> before - 1);
-            pending.add(fixture.group.pending());
+            pending.add(fixture.group.progress().reason());
             fixture.groups.drains(() -> drainedAt);
-            pending.add(fixture.group.pending());
+            pending.add(fixture.group.progress().reason());
           }
           return FileGroupFixture.exited(0);
         };
@@ -473,27 +473,28 @@ class FileGroupTest {
     fixture.pass(Duration.ofMinutes(5));
     assertThat(fixture.ran().stream().filter("reload"::equals)).hasSize(runs);
     assertThat(path).hasContent(after);
-    assertThat(fixture.group.pending()).isEmpty();
+    assertThat(fixture.group.progress().reason()).isEmpty();
   }
 
   @Test
   void explainsWhatIsPending() {
     FileGroupFixture fixture = new FileGroupFixture(folder, checked(path));
-    assertThat(fixture.group.pending()).isEmpty();
+    assertThat(fixture.group.progress().reason()).isEmpty();
     fixture.offer("0");
-    assertThat(fixture.group.pending()).isEmpty();
+    assertThat(fixture.group.progress().reason()).isEmpty();
     fixture.offer("1"); // Waits for more changes.
-    assertThat(fixture.group.pending()).isEqualTo("updating a.cfg");
+    assertThat(fixture.group.progress().reason()).isEqualTo("updating a.cfg");
     fixture.outcome = what -> FileGroupFixture.exited(what.equals("reload") ? 3 : 0);
     fixture.pass(Duration.ofMillis(500));
-    assertThat(fixture.group.pending())
+    assertThat(fixture.group.progress().reason())
         .startsWith("the reload of a.cfg failed: ")
         .endsWith(" status 3: said so");
     fixture.outcome = what -> FileGroupFixture.exited(what.equals("reload") ? 0 : 1);
     fixture.pass(Duration.ofMinutes(1));
-    assertThat(fixture.group.pending()).isEmpty();
+    assertThat(fixture.group.progress().reason()).isEmpty();
     fixture.offer("bad");
     fixture.pass(Duration.ofMillis(500));
-    assertThat(fixture.group.pending()).isEqualTo("a.cfg is rejected by its check: said so");
+    assertThat(fixture.group.progress().reason())
+        .isEqualTo("a.cfg is rejected by its check: said so");
   }
 }

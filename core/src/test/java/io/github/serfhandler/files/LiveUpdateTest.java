@@ -197,17 +197,17 @@ class LiveUpdateTest {
     liveUpdate.failure = Optional.of("the program has crashed");
     fixture.offer("1");
     fixture.pass(Duration.ofMinutes(1));
-    assertThat(fixture.group.pending()).isEqualTo("the program has crashed");
+    assertThat(fixture.group.progress().reason()).isEqualTo("the program has crashed");
     liveUpdate.isStopped = true;
     fixture.offer("2");
     fixture.pass(Duration.ofSeconds(1));
     assertThat(path).hasContent("2");
-    assertThat(fixture.group.pending()).isEmpty();
+    assertThat(fixture.group.progress().reason()).isEmpty();
     assertThat(fixture.group.status().problem()).isNotEmpty();
     liveUpdate.isStopped = false;
     fixture.offer("3");
     fixture.pass(Duration.ofSeconds(1));
-    assertThat(fixture.group.pending()).isEqualTo("the program has crashed");
+    assertThat(fixture.group.progress().reason()).isEqualTo("the program has crashed");
   }
 
   @Test
@@ -242,7 +242,7 @@ class LiveUpdateTest {
         .asString()
         .startsWith("HAProxy does not run, or not with ")
         .contains("the socket is missing");
-    assertThat(fixture.group.pending()).isNotEmpty();
+    assertThat(fixture.group.progress().reason()).isNotEmpty();
     liveUpdate.hasSocket = true;
     fixture.pass(Duration.ofSeconds(2));
     assertThat(fixture.group.status().problems()).isEmpty();
@@ -291,7 +291,7 @@ class LiveUpdateTest {
     fixture.pass(Duration.ofMinutes(1));
     assertThat(liveUpdate.calls()).containsExactly("0", text);
     assertThat(fixture.ran()).doesNotContain("reload");
-    assertThat(fixture.group.pending()).isEmpty();
+    assertThat(fixture.group.progress().reason()).isEmpty();
   }
 
   @Test

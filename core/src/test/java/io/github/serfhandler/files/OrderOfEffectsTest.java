@@ -245,7 +245,7 @@ class OrderOfEffectsTest {
       world.publish();
       world.pass(Duration.ofMinutes(5));
       for (String key : KEYS) {
-        assertThat(world.files.pending(key, Duration.ZERO)).isEmpty();
+        assertThat(world.files.progress(key).reason()).isEmpty();
       }
       assertThat(world.delivered).isEqualTo(world.published);
     } finally {
@@ -287,17 +287,21 @@ class OrderOfEffectsTest {
       KEYS.forEach(world::publish);
       world.pass(Duration.ofMinutes(1));
       assertThat(world.delivered).isEqualTo(Map.of("p/b", 2L));
-      assertThat(world.files.pending("p/b", Duration.ZERO)).isEmpty();
-      assertThat(world.files.pending("p/a", Duration.ZERO)).contains("cannot render");
-      assertThat(KEYS).filteredOn(world.files::isStuck).containsExactly("p/a");
+      assertThat(world.files.progress("p/b").reason()).isEmpty();
+      assertThat(world.files.progress("p/a").reason()).contains("cannot render");
+      assertThat(KEYS)
+          .filteredOn(key -> world.files.progress(key).isStuck())
+          .containsExactly("p/a");
       world.breaks = false;
       world.pass(Duration.ofMinutes(2));
       assertThat(world.delivered).isEqualTo(world.published);
-      assertThat(KEYS).noneMatch(world.files::isStuck);
+      assertThat(KEYS).noneMatch(key -> world.files.progress(key).isStuck());
       world.waits = true; // Who waits for this node must not wait for somebody who publishes p/c.
       world.publish("p/a");
       world.pass(Duration.ofMinutes(1));
-      assertThat(KEYS).filteredOn(world.files::isStuck).containsExactly("p/a");
+      assertThat(KEYS)
+          .filteredOn(key -> world.files.progress(key).isStuck())
+          .containsExactly("p/a");
     } finally {
       remove(folder);
     }

@@ -63,10 +63,10 @@ class SlowFileTest {
         managed.offer(TextRenderer.snapshot(text));
         await().until(() -> Files.readString(folder.resolve("b")).equals(text));
       }
-      assertThat(managed.pending()).isEqualTo("updating a");
+      assertThat(managed.progress().reason()).isEqualTo("updating a");
       assertThat(folder.resolve("a")).doesNotExist();
       answers.countDown();
-      await().until(() -> managed.pending().isEmpty());
+      await().until(() -> managed.progress().isDone());
       assertThat(folder.resolve("a")).hasContent("three");
       assertThat(folder.resolve("c")).hasContent("three");
     }
@@ -78,7 +78,7 @@ class SlowFileTest {
     List<FileSpec> files = List.of(file("a", new Slow(() -> {})), file("b", new Slow(() -> {})));
     try (ManagedFiles managed = ManagedFiles.start(files, store, folder, log)) {
       managed.offer(TextRenderer.snapshot("first")); // Loads classes.
-      await().until(() -> managed.pending().isEmpty());
+      await().until(() -> managed.progress().isDone());
       for (int i = 0; i < 20; i++) {
         managed.offer(TextRenderer.snapshot("text" + i));
         assertThat(folder.resolve("a")).hasContent("text" + i);

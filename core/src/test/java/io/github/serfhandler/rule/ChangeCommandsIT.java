@@ -67,7 +67,7 @@ class ChangeCommandsIT {
               () ->
                   Files.exists(version)
                       && Files.readString(version).equals("1000\n")
-                      && commands.files().pending("shop/db", Duration.ZERO).isEmpty());
+                      && commands.files().progress("shop/db").reason().isEmpty());
       assertThat(Files.readString(folder.resolve("last"))).contains("\"version\":1000");
       assertThat(Files.readAllLines(folder.resolve("runs"))).hasSizeLessThan(20);
     }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.Progress;
 import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -162,13 +163,13 @@ class SupervisorIT {
     publish("app", 2, "{\"a\":7}");
 
     assertThat(run.get()).isEqualTo(7);
-    assertThat(agent.pending("shop/app", true)).isEqualTo("sh has ended with status 7");
+    assertThat(agent.progress("shop/app")).isEqualTo(Progress.failed("sh has ended with status 7"));
     assertThat(agent.problems())
         .singleElement()
         .asString()
         .contains("sh does not run with the newest shop/app", "status 7");
     publish("app", 3, "{\"a\":0}");
-    await().untilAsserted(() -> assertThat(agent.pending("shop/app", false)).isEmpty());
+    await().untilAsserted(() -> assertThat(agent.progress("shop/app")).isEqualTo(Progress.DONE));
     assertThat(agent.problems()).isEmpty();
   }
 }

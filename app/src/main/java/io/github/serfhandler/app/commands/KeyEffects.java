@@ -25,12 +25,12 @@ final class KeyEffects implements Replica.Effects {
 
   @Override
   public String await(Key key, Duration timeout) throws InterruptedException {
-    return files.pending(key.toString(), timeout);
+    return files.await(key.toString(), timeout).reason();
   }
 
   @Override
   public boolean isStuck(Key key) {
-    return files.isStuck(key.toString());
+    return files.progress(key.toString()).isStuck();
   }
 
   @Override

@@ -380,7 +380,7 @@ final class RunningWork implements AutoCloseable {
       shared.network().publisher(created.publisher());
       created.answerQueries(
           query -> {
-            String reason = files.pending();
+            String reason = files.progress().reason();
             return reason.isEmpty() && query.inUse()
                 ? shared.fleet().reach().unreached(query)
                 : reason;
