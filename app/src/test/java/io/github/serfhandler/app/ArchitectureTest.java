@@ -1,5 +1,9 @@
 package io.github.serfhandler.app;
 
+import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.targetOwner;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -9,6 +13,10 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.Architectures;
+import io.github.serfhandler.app.settings.ConfigStoreSettings;
+import io.github.serfhandler.app.wiring.LocalConfiguration;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.handler.LocalNode;
 import io.github.serfhandler.json.JsonValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -240,6 +248,33 @@ class ArchitectureTest {
           .mayOnlyBeAccessedByLayers("commands")
           .whereLayer("settings")
           .mayOnlyBeAccessedByLayers("main", "commands", "cli", "doctor", "handlers", "wiring");
+
+  /** {@code LocalNode} has a default for the nodes in the tests of users. */
+  @ArchTest
+  static final ArchRule ONLY_THE_SETTINGS_MAKE_A_CONFIG_STORE =
+      noClasses()
+          .that()
+          .doNotBelongToAnyOf(ConfigStore.class, ConfigStoreSettings.class, LocalNode.class)
+          .should()
+          .accessTargetWhere(targetOwner(type(ConfigStore.class)).and(target(name("<init>"))));
+
+  /** Each of them keeps the store, and a process uses one of them. */
+  @ArchTest
+  static final ArchRule A_PROCESS_HAS_ONE_CONFIG_STORE =
+      noClasses()
+          .that()
+          .haveNameNotMatching(
+              ".*\\.(ConfigStoreSettings|LocalConfiguration|ForkedNode|Invocation)")
+          .should()
+          .accessTargetWhere(targetOwner(type(ConfigStoreSettings.class)));
+
+  @ArchTest
+  static final ArchRule A_PROCESS_HAS_ONE_LOCAL_CONFIGURATION =
+      noClasses()
+          .that()
+          .haveNameNotMatching(".*\\.Resident")
+          .should()
+          .callConstructor(LocalConfiguration.class);
 
   @ArchTest
   static final ArchRule ONLY_SETTINGS_AND_VALUES_OF_STORES_ARE_READ_BY_A_YAML_LIBRARY =

@@ -63,7 +63,7 @@ class ConfigFiles {
   private final Path records;
   private final FileStore store;
   private final WriteBatch batch;
-  private final OptionalInt mode;
+  private volatile OptionalInt mode;
   private final DeletionArchive archive;
 
   /**
@@ -88,6 +88,10 @@ class ConfigFiles {
     this.archive =
         new DeletionArchive(store, confDir.resolve(OwnFile.FOLDER).resolve("deleted-keys"));
     this.maxKeys = confDir.resolve(OwnFile.FOLDER).resolve("max-keys");
+  }
+
+  void mode(OptionalInt ofNewFiles) {
+    mode = ofNewFiles;
   }
 
   Path confDir() {
@@ -445,12 +449,13 @@ class ConfigFiles {
       removeFile(key);
       return;
     }
-    boolean keepsMode = Files.exists(file(key)) || (mode.isEmpty() && !access.isEmpty());
+    OptionalInt set = mode;
+    boolean keepsMode = Files.exists(file(key)) || (set.isEmpty() && !access.isEmpty());
     FileAccess wanted =
         keepsMode
             ? FileAccess.AS_IT_IS
             : FileAccess.mode(
-                mode.orElseGet(() -> usualModes.computeIfAbsent(key.product(), this::usualMode)));
+                set.orElseGet(() -> usualModes.computeIfAbsent(key.product(), this::usualMode)));
     batch.write(file(key), ByteBuffer.wrap(bytes), wanted, access);
   }
 

@@ -206,7 +206,7 @@ public final class ConfigStore {
   private final ConfigFiles files;
   private final ConfigLock lock;
   private final Clock clock;
-  private final int history;
+  private volatile int history;
 
   private final KeyLimit limit;
   private final Consumer<String> notices;
@@ -257,15 +257,25 @@ public final class ConfigStore {
       Clock clock,
       int history,
       Consumer<String> notices) {
-    if (history < 0 || history > MAX_HISTORY) {
-      throw new IllegalArgumentException("a history of " + history + ": 0 to " + MAX_HISTORY);
-    }
     this.files = files;
     this.lock = new ConfigLock(files.confDir(), lockTimeout);
     this.limit = new KeyLimit(files, maxKeys, notices);
     this.clock = clock;
-    this.history = Math.max(1, history);
+    this.history = kept(history);
     this.notices = notices;
+  }
+
+  private static int kept(int history) {
+    if (history < 0 || history > MAX_HISTORY) {
+      throw new IllegalArgumentException("a history of " + history + ": 0 to " + MAX_HISTORY);
+    }
+    return Math.max(1, history);
+  }
+
+  /** Sets the length of the history and the mode of new files, as the constructor does. */
+  public void configure(int history, OptionalInt mode) {
+    this.history = kept(history);
+    files.mode(mode);
   }
 
   /**

@@ -237,7 +237,6 @@ public final class Replica {
    * version from it.
    */
   public void useIndex(ConfigIndex refreshed) {
-    store.limit().keepInMemory();
     index = refreshed;
   }
 

@@ -5,6 +5,7 @@ import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.ProductSelection;
@@ -39,6 +40,7 @@ final class FakeNode implements LocalNode {
   private @Nullable Path confDir;
   private @Nullable Discovery discovery;
   private @Nullable PassResult pass;
+  private @Nullable Replica replica;
 
   FakeNode(String name) {
     this.name = name;
@@ -79,6 +81,7 @@ final class FakeNode implements LocalNode {
 
   void confDir(Path folder) {
     confDir = folder;
+    replica = null;
   }
 
   void put(Member member) {
@@ -156,6 +159,14 @@ final class FakeNode implements LocalNode {
           "the handler writes files; set a directory with confDir(...)");
     }
     return folder;
+  }
+
+  @Override
+  public Replica replica() {
+    if (replica == null) {
+      replica = LocalNode.super.replica();
+    }
+    return replica;
   }
 
   @Override

@@ -1,30 +1,69 @@
 package io.github.serfhandler.app.cli;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.text.LineDiff;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.ConfigStore;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One call of a command. Immutable.
- *
- * @param settings the settings of this run
- * @param options the values of the options that are given
- * @param arguments what is not a flag
- * @param out standard output, for results
- * @param err standard error, for everything else
- */
-public record Invocation(
-    Settings settings,
-    Map<Setting<?>, Object> options,
-    List<String> arguments,
-    PrintStream out,
-    PrintStream err) {
+/** One call of a command: what it was given, where it prints, and its store. Thread-safe. */
+public final class Invocation {
+  private final Settings settings;
+  private final Map<Setting<?>, Object> options;
+  private final List<String> arguments;
+  private final PrintStream out;
+  private final PrintStream err;
+
+  @GuardedBy("this")
+  private @Nullable ConfigStore configStore;
+
+  Invocation(
+      Settings settings,
+      Map<Setting<?>, Object> options,
+      List<String> arguments,
+      PrintStream out,
+      PrintStream err) {
+    this.settings = settings;
+    this.options = options;
+    this.arguments = arguments;
+    this.out = out;
+    this.err = err;
+  }
+
+  /** Returns the settings of this run. */
+  public Settings settings() {
+    return settings;
+  }
+
+  /** Returns what is not a flag. */
+  public List<String> arguments() {
+    return arguments;
+  }
+
+  /** Returns standard output, for results. */
+  public PrintStream out() {
+    return out;
+  }
+
+  /** Returns standard error, for everything else. */
+  public PrintStream err() {
+    return err;
+  }
+
+  /** Returns this node's configuration, always the same object. Its notices are warnings. */
+  public synchronized ConfigStore configStore() {
+    if (configStore == null) {
+      configStore = ConfigStoreSettings.open(settings, this::warn);
+    }
+    return configStore;
+  }
 
   /** Returns the value of an option, or its default. */
   public <T> T value(Setting<T> option) {

@@ -77,7 +77,8 @@ final class AgentCommand {
       if (UnitCommand.isInUnit(System.getenv())) { // In ExecReload, as the user of the service.
         Resident.requireWritable(invocation.settings());
       }
-      SettingsCheck.warnings(invocation.settings(), work.files()).forEach(invocation::warn);
+      SettingsCheck.warnings(invocation.settings(), work.files(), invocation.configStore())
+          .forEach(invocation::warn);
       invocation.print("the settings are valid");
       return ExitStatus.DONE;
     }

@@ -83,7 +83,8 @@ final class CatalogCommands {
     boolean isJson = invocation.value(Rows.FORMAT); // A table has no space for what is registered.
     try (SerfClient client = Wiring.client(settings)) {
       Catalog members = Wiring.records(settings).apply(Catalog.of(client.members()));
-      Catalog catalog = isJson ? Wiring.metadata(settings, notice -> {}).apply(members) : members;
+      Catalog catalog =
+          isJson ? Wiring.metadata(invocation.configStore(), notice -> {}).apply(members) : members;
       GuardState state =
           new GuardStateFile(Wiring.store(notice -> {}), settings.value(SettingsTable.CONF_DIR))
               .read(invocation::warn);

@@ -36,6 +36,7 @@ final class DoctorCommand {
     List<Check> checks =
         new Doctor(
                 invocation.settings(),
+                invocation.configStore(),
                 environment,
                 Clock.systemUTC(),
                 pid -> AgentLock.isHeldBy(pid, confDir))

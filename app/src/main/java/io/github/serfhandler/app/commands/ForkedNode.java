@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.commands;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.wiring.Wiring;
@@ -10,6 +11,7 @@ import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
@@ -47,6 +49,9 @@ final class ForkedNode implements LocalNode {
   @GuardedBy("this")
   private @Nullable Replica replica;
 
+  @GuardedBy("this")
+  private @Nullable ConfigStore store;
+
   ForkedNode(Self self, Settings settings, System.Logger log) {
     this.self = self;
     this.settings = settings;
@@ -75,6 +80,7 @@ final class ForkedNode implements LocalNode {
       result =
           MembersCommand.pass(
               settings,
+              store(),
               self.name(),
               text -> log.log(System.Logger.Level.WARNING, text),
               reload -> {
@@ -121,6 +127,13 @@ final class ForkedNode implements LocalNode {
     return ProductSubscription.of(products, settings.value(SettingsTable.OBSERVE));
   }
 
+  private synchronized ConfigStore store() {
+    if (store == null) {
+      store = ConfigStoreSettings.open(settings, new Notices());
+    }
+    return store;
+  }
+
   @Override
   public synchronized Replica replica() {
     Replica known = replica;
@@ -128,9 +141,7 @@ final class ForkedNode implements LocalNode {
       boolean hasAgent = ChecksCommand.isRunning(confDir());
       Path commands = confDir().resolve(OwnFile.FOLDER).resolve(ChangeCommands.STATUS_FILE);
       ShownConfiguration files = new ShownConfiguration(hasAgent);
-      known =
-          Wiring.forkedReplica(
-              settings, files, !(hasAgent && Files.exists(commands)), new Notices());
+      known = Wiring.forkedReplica(settings, store(), files, !(hasAgent && Files.exists(commands)));
       known.effects(files);
       replica = known;
     }

@@ -12,6 +12,7 @@ import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfInterruptedException;
+import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.NodeDistances;
 import io.github.serfhandler.discovery.PassResult;
@@ -44,7 +45,8 @@ final class MembersCommand implements Command.Work {
    * @throws FailedException if a file could not be written; the others are written
    */
   static int run(Invocation invocation, Settings settings) {
-    PassResult result = pass(settings, "", invocation::warn);
+    PassResult result =
+        pass(settings, invocation.configStore(), "", invocation::warn, invocation::warn);
     List<String> failures = new ArrayList<>(result.failures());
     failures.addAll(result.withoutInput());
     if (!failures.isEmpty()) {
@@ -59,21 +61,21 @@ final class MembersCommand implements Command.Work {
    * warnings each minute otherwise.
    *
    * @param agentName the local agent; empty to ask it for its name
+   * @param reloads receives the reloads that have failed, which the next pass repeats
    * @throws io.github.serfhandler.client.SerfException if the agent does not answer
    */
-  static PassResult pass(Settings settings, String agentName, Consumer<String> warnings) {
-    return pass(settings, agentName, warnings, warnings);
-  }
-
-  /** The same with a receiver for reloads that have failed, which the next pass repeats. */
   static PassResult pass(
-      Settings settings, String agentName, Consumer<String> warnings, Consumer<String> reloads) {
+      Settings settings,
+      ConfigStore configuration,
+      String agentName,
+      Consumer<String> warnings,
+      Consumer<String> reloads) {
     List<FileSpec> files = FileSetting.specs(settings);
     FileStore store = Wiring.store(warnings);
     boolean hasOthers = !settings.value(SettingsTable.FILES_RENDER).isEmpty();
     // Beside the asking: with many members the guard's memory takes as long to read as they do.
     FutureTask<Discovery> task =
-        new FutureTask<>(() -> Wiring.discovery(settings, files, store, warnings));
+        new FutureTask<>(() -> Wiring.discovery(settings, files, store, configuration, warnings));
     Thread reader = new Thread(task, "guard-memory");
     reader.setDaemon(true);
     reader.start();

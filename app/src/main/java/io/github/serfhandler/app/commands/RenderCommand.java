@@ -71,7 +71,8 @@ final class RenderCommand {
     Settings settings = invocation.settings();
     FileStore store = Wiring.store(invocation::warn);
     List<FileSpec> files = FileSetting.specs(settings);
-    Discovery discovery = Wiring.discovery(settings, files, store, invocation::warn);
+    Discovery discovery =
+        Wiring.discovery(settings, files, store, invocation.configStore(), invocation::warn);
     Snapshot snapshot;
     try (SerfClient client = Wiring.client(settings)) {
       discovery.measure(NodeDistances.once(client::coordinate));

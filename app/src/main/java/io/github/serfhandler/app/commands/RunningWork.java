@@ -222,7 +222,8 @@ final class RunningWork implements AutoCloseable {
             .reach()
             .configure(settings.get(SettingsTable.USES), work.files(), files::unreached);
       }
-      CatalogMetadata registered = Wiring.metadata(settings, warnings);
+      CatalogMetadata registered =
+          Wiring.metadata(shared.configuration().store(settings), warnings);
       Discovery discovery =
           Wiring.discovery(settings, work.files(), store, warnings, records, registered);
       discovery.measure(NodeDistances.resident(client::coordinate, System::nanoTime));

@@ -11,6 +11,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.files.FilePreview;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
@@ -32,7 +33,7 @@ final class SettingsCheck {
   private SettingsCheck() {}
 
   /** Returns one line for each thing that may surprise somebody. */
-  static List<String> warnings(Settings settings, List<FileSpec> files) {
+  static List<String> warnings(Settings settings, List<FileSpec> files, ConfigStore configuration) {
     List<String> found = new ArrayList<>(SettingsReview.of(settings, files).warnings());
     found.addAll(settings.misspeltVariables());
     found.addAll(SettingsReview.unusableAddresses(settings));
@@ -40,7 +41,7 @@ final class SettingsCheck {
     found.addAll(expiredCertificates(settings, Instant.now()));
     found.addAll(missingOwners(files));
     found.addAll(MissingPrograms.of(settings, System.getenv()));
-    found.addAll(unknownNames(settings, files));
+    found.addAll(unknownNames(settings, files, configuration));
     return found;
   }
 
@@ -106,12 +107,13 @@ final class SettingsCheck {
   }
 
   /** Returns names that the cluster does not have; none if the Serf agent does not answer. */
-  private static List<String> unknownNames(Settings settings, List<FileSpec> files) {
+  private static List<String> unknownNames(
+      Settings settings, List<FileSpec> files, ConfigStore configuration) {
     FileStore store = Wiring.store(notice -> {});
     Snapshot snapshot;
     try (SerfClient client = Wiring.client(settings)) {
       snapshot =
-          Wiring.discovery(settings, files, store, warning -> {})
+          Wiring.discovery(settings, files, store, configuration, warning -> {})
               .preview(client.stats().agentName(), client.members());
     } catch (SerfAuthException e) {
       throw e; // A start fails as well.

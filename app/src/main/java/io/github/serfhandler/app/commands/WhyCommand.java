@@ -76,7 +76,7 @@ final class WhyCommand {
     this.client = client;
     this.files = new ArrayList<>(FileSetting.specs(settings));
     this.snapshot =
-        Wiring.discovery(settings, files, store, warnings::add)
+        Wiring.discovery(settings, files, store, invocation.configStore(), warnings::add)
             .preview(client.stats().agentName(), client.members());
     files.removeIf(file -> file.renderer() instanceof ConfigRenderer);
   }

@@ -7,6 +7,7 @@ import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.config.ConfigStore;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.function.LongPredicate;
 /** Runs all checks one after the other, within seconds. Not thread-safe. */
 public final class Doctor {
   private final Settings settings;
+  private final ConfigStore configuration;
   private final Map<String, String> environment;
   private final Clock clock;
   private final LongPredicate isAgent;
@@ -28,8 +30,13 @@ public final class Doctor {
    * @param isAgent returns whether the agent that had this process ID still runs
    */
   public Doctor(
-      Settings settings, Map<String, String> environment, Clock clock, LongPredicate isAgent) {
+      Settings settings,
+      ConfigStore configuration,
+      Map<String, String> environment,
+      Clock clock,
+      LongPredicate isAgent) {
     this.settings = settings;
+    this.configuration = configuration;
     this.environment = environment;
     this.clock = clock;
     this.isAgent = isAgent;
@@ -77,7 +84,8 @@ public final class Doctor {
                 .values()
                 .forEach(source -> SourceCheck.run(source, catalog.products(), found)));
     run("directory", () -> FileChecks.directory(confDir, found));
-    report.ifPresent(agent -> run("files", () -> FileChecks.files(settings, agent, found)));
+    report.ifPresent(
+        agent -> run("files", () -> FileChecks.files(settings, configuration, agent, found)));
     // It may have been started in the same moment as the doctor, and has opened no port yet.
     awaitStart();
     run("api", () -> MachineChecks.api(settings, found));

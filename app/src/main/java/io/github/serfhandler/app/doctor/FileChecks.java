@@ -6,6 +6,7 @@ import io.github.serfhandler.app.wiring.SnapshotWarnings;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.files.FilePreview;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
@@ -101,7 +102,8 @@ final class FileChecks {
   }
 
   /** Compares the files with the state of the cluster. */
-  static void files(Settings settings, AgentChecks.Report report, Findings found) {
+  static void files(
+      Settings settings, ConfigStore configuration, AgentChecks.Report report, Findings found) {
     List<FileSpec> files = FileSetting.specs(settings);
     FileStore store = Wiring.store(notice -> {});
     Snapshot snapshot =
@@ -109,6 +111,7 @@ final class FileChecks {
                 settings,
                 files,
                 store,
+                configuration,
                 problem -> found.warn("guard memory", problem, "delete the file"))
             .preview(report.stats().agentName(), report.members());
     ProductSubscription subscription = snapshot.subscription();

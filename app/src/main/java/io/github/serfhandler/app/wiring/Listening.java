@@ -91,7 +91,7 @@ public final class Listening {
     this.settings = settings;
     SerfClient client = agent.client();
     Path confDir = settings.value(SettingsTable.CONF_DIR);
-    replica = Wiring.replica(settings, Wiring.configStore(settings, warnings));
+    replica = Wiring.replica(settings, configuration.store(settings));
     if (!settings.value(SettingsTable.CONFIG_TRUSTED).isEmpty()) {
       try {
         replica.store().forgetBlocked().forEach(warnings);

@@ -1,9 +1,11 @@
 package io.github.serfhandler.app.wiring;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.config.ConfigIndex;
+import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.MetadataFollower;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -11,12 +13,15 @@ import java.time.Clock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys in this node's configuration directory, once for the whole process: for the comparison
- * with other nodes, the API, DNS and the dashboard. Thread-safe.
+ * This node's configuration directory, once for a resident process and across its reloads: the
+ * store, the index of its keys, and the tags of services. The comparison with other nodes, the
+ * handlers, the API and the dashboard use the same ones. Thread-safe.
+ *
+ * <p>Settings that name another directory replace all three.
  */
 public final class LocalConfiguration implements AutoCloseable {
   @GuardedBy("this")
-  private @Nullable Path folder;
+  private @Nullable ConfigStore store;
 
   @GuardedBy("this")
   private @Nullable ConfigIndex index;
@@ -27,42 +32,43 @@ public final class LocalConfiguration implements AutoCloseable {
   /** Creates one that has read nothing. */
   public LocalConfiguration() {}
 
-  /** Returns the index of the directory that the settings name. Who gets it has to close it. */
-  public synchronized ConfigIndex index(Settings settings) {
-    return open(settings).share();
+  /** Returns the store, which works with these settings from now on. */
+  public synchronized ConfigStore store(Settings settings) {
+    ConfigStore current = open(settings);
+    ConfigStoreSettings.reload(settings, current);
+    return current;
   }
 
-  /**
-   * Returns the tags and metadata of services in the directory that the settings name. Another
-   * directory ends the follower of the one before.
-   */
-  public synchronized MetadataFollower metadata(Settings settings) {
-    ConfigIndex shared = open(settings);
-    MetadataFollower follower = metadata;
-    if (follower == null) {
-      follower =
-          new MetadataFollower(
-              shared.share(), System.getLogger(MetadataFollower.class.getPackageName()));
-      metadata = follower;
+  /** Returns the index of the directory that the settings name. Who gets it has to close it. */
+  public synchronized ConfigIndex index(Settings settings) {
+    ConfigStore current = open(settings);
+    if (index == null) {
+      index = new ConfigIndex(current, Clock.systemUTC());
     }
-    return follower;
+    return index.share();
+  }
+
+  /** Returns the tags and metadata of services in the directory that the settings name. */
+  public synchronized MetadataFollower metadata(Settings settings) {
+    ConfigStore unused = open(settings); // Ends the follower of another directory.
+    if (metadata == null) {
+      metadata =
+          new MetadataFollower(
+              index(settings), System.getLogger(MetadataFollower.class.getPackageName()));
+    }
+    return metadata;
   }
 
   @GuardedBy("this")
-  private ConfigIndex open(Settings settings) {
+  private ConfigStore open(Settings settings) {
     Path confDir = settings.value(SettingsTable.CONF_DIR).toAbsolutePath();
-    ConfigIndex shared = index;
-    if (shared == null || !confDir.equals(folder)) {
+    if (store == null || !confDir.equals(store.folder().toAbsolutePath())) {
       close();
-      System.Logger log = System.getLogger(ConfigIndex.class.getPackageName());
-      shared =
-          new ConfigIndex(
-              Wiring.configStore(settings, notice -> log.log(Level.WARNING, notice)),
-              Clock.systemUTC());
-      index = shared;
-      folder = confDir;
+      index = null;
+      System.Logger log = System.getLogger(ConfigStore.class.getPackageName());
+      store = ConfigStoreSettings.open(settings, notice -> log.log(Level.WARNING, notice));
     }
-    return shared;
+    return store;
   }
 
   /** Ends what follows the directory. */

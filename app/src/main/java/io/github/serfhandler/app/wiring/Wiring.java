@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.wiring;
 
-import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Secret;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
@@ -37,7 +36,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.function.Consumer;
 
 /** Stateless: makes the parts that commands are put together from, out of the settings. */
@@ -70,19 +68,6 @@ public final class Wiring {
   /** A store whose notices go to {@code notices}. */
   public static FileStore store(Consumer<String> notices) {
     return new FileStore(Clock.systemUTC(), notices);
-  }
-
-  /** The configuration in the configuration directory. */
-  public static ConfigStore configStore(Settings settings, Consumer<String> notices) {
-    return new ConfigStore(
-        settings.value(SettingsTable.CONF_DIR),
-        store(notices),
-        Clock.systemUTC(),
-        settings.value(SettingsTable.CONFIG_HISTORY),
-        settings.origin(SettingsTable.CONFIG_MODE).source() == Origin.Source.DEFAULT
-            ? OptionalInt.empty()
-            : OptionalInt.of(settings.value(SettingsTable.CONFIG_MODE)),
-        notices);
   }
 
   /** Whose updates are taken. */
@@ -119,8 +104,8 @@ public final class Wiring {
    * @param runsCommands whether the commands of rules run
    */
   public static Replica forkedReplica(
-      Settings settings, Replica.Listener files, boolean runsCommands, Consumer<String> notices) {
-    Replica replica = replica(settings, configStore(settings, notices));
+      Settings settings, ConfigStore store, Replica.Listener files, boolean runsCommands) {
+    Replica replica = replica(settings, store);
     replica.addListener(files);
     if (runsCommands && !settings.value(SettingsTable.CONFIG_RULES).isEmpty()) {
       replica.addListener(
@@ -223,9 +208,13 @@ public final class Wiring {
 
   /** Discovery into the configuration directory, some files only. */
   public static Discovery discovery(
-      Settings settings, List<FileSpec> files, FileStore store, Consumer<String> warnings) {
+      Settings settings,
+      List<FileSpec> files,
+      FileStore store,
+      ConfigStore configuration,
+      Consumer<String> warnings) {
     return discovery(
-        settings, files, store, warnings, records(settings), metadata(settings, warnings));
+        settings, files, store, warnings, records(settings), metadata(configuration, warnings));
   }
 
   /** Discovery with the services of these records, and these tags, metadata and weights. */
@@ -256,9 +245,9 @@ public final class Wiring {
   }
 
   /** What applications have registered, as the configuration directory has it now. */
-  public static CatalogMetadata metadata(Settings settings, Consumer<String> warnings) {
+  public static CatalogMetadata metadata(ConfigStore store, Consumer<String> warnings) {
     try {
-      return new CatalogMetadata(MetadataFollower.read(configStore(settings, warnings)));
+      return new CatalogMetadata(MetadataFollower.read(store));
     } catch (StoreException e) {
       warnings.accept("cannot read the tags of services: " + e.getMessage());
     } catch (InterruptedException e) {

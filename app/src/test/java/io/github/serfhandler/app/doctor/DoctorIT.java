@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.app.doctor.Findings.Check;
+import io.github.serfhandler.app.settings.ConfigStoreSettings;
+import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.SerfClient;
@@ -219,8 +221,10 @@ class DoctorIT {
     Map<String, String> flags = new HashMap<>(more);
     flags.put("--rpc-addr", rpcAddr);
     flags.put("--conf-dir", folder.resolve("conf").toString());
+    Settings settings = SettingsLoader.load(Map.of(), flags);
     return new Doctor(
-            SettingsLoader.load(Map.of(), flags),
+            settings,
+            ConfigStoreSettings.open(settings, notice -> {}),
             System.getenv(),
             Clock.systemUTC(),
             pid -> pid == 77)

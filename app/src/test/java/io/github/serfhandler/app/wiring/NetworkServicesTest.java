@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.catalog.Instance;
@@ -187,7 +188,7 @@ class NetworkServicesTest {
             listen(port, Map.of("--api-kv", "on", "--conf-dir", "target/network-services/" + name));
         JsonObject content = JsonObject.builder().put("is", name).build();
         UpdateResult unused =
-            Wiring.configStore(settings, notice -> {})
+            ConfigStoreSettings.open(settings, notice -> {})
                 .apply(Update.of(new Key("shop", "db"), 1, content), "test");
         services.apply(settings);
         await().until(() -> get(port, "/v1/kv/shop/db?raw").contains(name));

@@ -42,7 +42,7 @@ public final class LocalCopy {
   /** Opens the copy in the configuration directory. Warnings go to standard error. */
   public LocalCopy(Invocation invocation) {
     this.settings = invocation.settings();
-    this.store = Wiring.configStore(settings, invocation::warn);
+    this.store = invocation.configStore();
   }
 
   ConfigStore store() {
