@@ -1,6 +1,7 @@
 package io.github.serfhandler.health;
 
 import io.github.serfhandler.json.JsonObject;
+import java.net.InetSocketAddress;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -80,6 +81,11 @@ public record CheckOptions(
     public Request(String method, Map<String, List<String>> header, String body) {
       this(method, new TreeMap<>(header), body, /* hasRedirects= */ true);
     }
+  }
+
+  /** Returns the name that a server with TLS expects. */
+  String serverAt(InetSocketAddress place) {
+    return serverName.isEmpty() ? place.getHostString() : serverName;
   }
 
   CheckOptions asSeparate() {

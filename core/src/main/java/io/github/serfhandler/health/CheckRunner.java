@@ -1,10 +1,7 @@
 package io.github.serfhandler.health;
 
-import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.exec.Cause;
-import io.github.serfhandler.exec.Program;
-import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
+import io.github.serfhandler.health.Probe.Verdict;
 import io.github.serfhandler.util.Addresses;
 import java.io.Closeable;
 import java.io.IOException;
@@ -12,11 +9,9 @@ import java.lang.System.Logger.Level;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
-import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -35,25 +30,19 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs checks, all at the same time: none waits for another one, however long that takes. Confined
  * to one thread, but for {@link #wakeup} and {@link #close}.
  *
- * <p>That thread does the traffic of all http and tcp checks, so that one that hangs costs some
- * kilobytes. A program, and the lookup of a name, need a thread of their own. The time for a lookup
- * is not taken from that of the service. If it fails or takes longer than the timeout, the last
- * addresses of the name count; without any, the check cannot run.
+ * <p>That thread does the traffic of all {@linkplain Probe probes}, so that one that hangs costs
+ * some kilobytes. A program, and the lookup of a name, need a thread of their own. The time for a
+ * lookup is not taken from that of the service. If it fails or takes longer than the timeout, the
+ * last addresses of the name count; without any, the check cannot run.
  */
 final class CheckRunner implements Closeable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
-  private static final int WARNING_STATUS = 1;
-
-  /** Enough of the output of a program, in characters. */
-  private static final int MAX_OUTPUT = 400;
 
   /** More programs wait for the first ones. Two threads and a process each are needed. */
   private static final int MAX_PROGRAMS = 512;
@@ -66,14 +55,11 @@ final class CheckRunner implements Closeable {
   /** A pause of this process that is not taken from the time of the services. */
   private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();
 
+  /** An address of this machine refuses at once, if it does. */
+  private static final long REFUSAL_NANOS = Duration.ofSeconds(1).toNanos();
+
   /** The longest time for {@link #close}. */
   static final Duration CLOSE_TIMEOUT = ProgramRunner.END.plusSeconds(1);
-
-  /** Host, which may be an IPv6 address in brackets, and port. */
-  static final String LOCALHOST = "localhost";
-
-  private static final Pattern PLACE =
-      Pattern.compile("(\\[.+]|[A-Za-z0-9._-]+|(?=:[0-9]))(?::([0-9]{1,5})?)?");
 
   private final Function<String, List<InetAddress>> resolver;
   private final ProgramRunner programs = new ProgramRunner();
@@ -149,8 +135,9 @@ final class CheckRunner implements Closeable {
    * @param done takes the result, on any thread
    */
   void start(CheckSpec spec, @Nullable InetSocketAddress announced, Consumer<CheckResult> done) {
-    if (spec.kind() != CheckSpec.Kind.RUN) {
-      new Traffic(spec, announced, done).start();
+    Probe probe = spec.probe();
+    if (probe != null) {
+      new Traffic(spec, probe, announced, done).start();
       return;
     }
     try {
@@ -162,32 +149,12 @@ final class CheckRunner implements Closeable {
 
   private void run(CheckSpec spec, Consumer<CheckResult> done) {
     try {
-      Program program = Program.of(spec.target(), spec.timeout());
-      done.accept(result(spec, programs.run(program, ProgramRunner.NOTHING)));
+      done.accept(ProgramCheck.run(spec, programs));
     } catch (InterruptedException e) {
       // Closed.
     } catch (RuntimeException | Error e) { // For example no memory, or no thread.
       done.accept(fault(spec, e));
     }
-  }
-
-  private static CheckResult result(CheckSpec spec, ProgramResult result) {
-    if (result.end() == ProgramResult.End.NOT_STARTED) {
-      return CheckResult.problem(result.problem());
-    }
-    List<String> lines =
-        result.succeeded() ? result.output() : Cause.from(result.output(), MAX_OUTPUT);
-    String output = CheckSecrets.hide(spec, String.join("; ", lines));
-    boolean isWarning = result.status() == WARNING_STATUS;
-    String reason =
-        result.reason()
-            + (isWarning && !spec.options().warningFails() ? " (warning)" : "")
-            + (output.isEmpty() ? "" : ": " + Cause.shorten(output, MAX_OUTPUT));
-    return CheckResult.of(
-        result.succeeded()
-            ? HealthStatus.PASSING
-            : isWarning ? HealthStatus.WARNING : HealthStatus.CRITICAL,
-        reason);
   }
 
   private static CheckResult fault(CheckSpec spec, Throwable fault) {
@@ -258,14 +225,18 @@ final class CheckRunner implements Closeable {
 
   private static String refusal(InetSocketAddress announced) {
     return "it works at %s alone, but others look for it at %s, which refuses connections; let it listen on 0.0.0.0"
-        .formatted(LOCALHOST, Addresses.text(announced.getAddress()) + ":" + announced.getPort());
+        .formatted(
+            HostPort.LOCALHOST, Addresses.text(announced.getAddress()) + ":" + announced.getPort());
   }
 
-  /** The traffic for one run of an http or tcp check. */
+  /** The traffic for one run of a check that asks a server. */
   private final class Traffic {
     private final CheckSpec spec;
     private final @Nullable InetSocketAddress announced;
     private final Consumer<CheckResult> done;
+
+    /** What it asks now: that of the check, one after a redirect, or the announced address. */
+    private Probe probe;
 
     /** Whether it asks the service at a loopback address. */
     private boolean isInside;
@@ -273,20 +244,22 @@ final class CheckRunner implements Closeable {
     /** The result from there, while it connects to the announced address. */
     private @Nullable CheckResult inside;
 
-    private @Nullable HttpCheck http;
-    private @Nullable GrpcCheck grpc;
-    private InetSocketAddress place = InetSocketAddress.createUnresolved("", 0);
     private Deque<InetAddress> addresses = new ArrayDeque<>();
     private boolean isResolving;
-    private @Nullable Connection connection;
+    private Probe.@Nullable Link link;
 
     /** When the time for the service is over, or that for the lookup of its name. */
     private long deadline;
 
     private long left;
 
-    Traffic(CheckSpec spec, @Nullable InetSocketAddress announced, Consumer<CheckResult> done) {
+    Traffic(
+        CheckSpec spec,
+        Probe probe,
+        @Nullable InetSocketAddress announced,
+        Consumer<CheckResult> done) {
       this.spec = spec;
+      this.probe = probe;
       this.announced = announced;
       this.done = done;
       this.left = spec.timeout().toNanos();
@@ -294,27 +267,12 @@ final class CheckRunner implements Closeable {
 
     void start() {
       open.add(this);
-      String target = spec.target().get(0);
-      if (spec.kind() == CheckSpec.Kind.TCP) {
-        connect(null, parse(target));
-      } else if (spec.kind() == CheckSpec.Kind.GRPC) {
-        GrpcCheck call = GrpcCheck.of(target, spec.options().tls());
-        grpc = call;
-        connect(null, call.place());
-      } else {
-        HttpCheck first = HttpCheck.of(spec);
-        connect(first, HttpCheck.place(first.uri()));
-      }
-    }
-
-    private void connect(@Nullable HttpCheck request, InetSocketAddress to) {
-      http = request;
-      place = to;
-      InetAddress literal = Addresses.parse(to.getHostString().replaceAll("^\\[|]$", ""));
+      String host = probe.place().getHostString();
+      InetAddress literal = Addresses.parse(host.replaceAll("^\\[|]$", ""));
       if (literal == null) {
         isResolving = true;
         deadline = System.nanoTime() + spec.timeout().toNanos();
-        resolve(to.getHostString(), this);
+        resolve(host, this);
       } else {
         connect(List.of(literal));
       }
@@ -340,18 +298,17 @@ final class CheckRunner implements Closeable {
       close();
       InetAddress address = addresses.poll();
       if (address == null && inside != null && failure instanceof ConnectException) {
-        end(CheckResult.of(HealthStatus.CRITICAL, refusal(place)));
+        end(CheckResult.of(HealthStatus.CRITICAL, refusal(probe.place())));
         return;
       } else if (address == null) {
-        String reason = failure.getMessage();
-        end(HealthStatus.CRITICAL, reason == null ? "the connection was closed" : reason);
+        fail(Objects.requireNonNullElse(failure.getMessage(), "the connection was closed"));
         return;
       }
       Selector events;
-      SocketChannel channel;
+      Probe.Link opened;
       try {
         events = selector();
-        channel = SocketChannel.open();
+        opened = probe.open(spec.options());
       } catch (IOException e) { // Too many open files: the service is not at fault.
         end(
             CheckResult.problem(
@@ -360,55 +317,30 @@ final class CheckRunner implements Closeable {
                     + "; raise the limits of serf-handler"));
         return;
       }
+      link = opened;
+      int port = probe.place().getPort();
       try {
-        if (inside != null) { // Only this machine can do that.
-          SocketChannel unused = channel.bind(new InetSocketAddress(address, 0));
+        if (inside != null) {
+          opened.bind(new InetSocketAddress(address, 0));
         }
-        isInside |=
-            address.isLoopbackAddress()
-                && announced != null
-                && place.getPort() == announced.getPort();
-        connection =
-            new Connection(
-                channel, events, this, new InetSocketAddress(address, place.getPort()), request());
+        isInside |= address.isLoopbackAddress() && announced != null && port == announced.getPort();
+        opened.connect(new InetSocketAddress(address, port), events, this);
       } catch (IOException e) {
-        CheckRunner.close(channel);
         next(e);
       }
     }
 
-    private Connection.Request request() {
-      String name = spec.options().serverName();
-      String server = name.isEmpty() ? place.getHostString() : name;
-      HttpCheck page = http;
-      GrpcCheck call = grpc;
-      return page != null
-          ? new Connection.Request(page.request(), page.isEncrypted() ? server : null, "")
-          : call != null
-              ? new Connection.Request(call.request(), call.tls() ? server : null, "h2")
-              : new Connection.Request(ProgramRunner.NOTHING, null, "");
-    }
-
     void proceed() {
-      Connection current = connection;
+      Probe.Link current = link;
       if (current == null) {
         return;
       }
       try {
         current.proceed();
-        HttpCheck request = http;
-        if (grpc != null) {
-          CheckResult result = GrpcCheck.result(current.answer(), current.isOver());
-          if (result != null) {
-            end(result);
-          }
-        } else if (request == null) {
-          if (current.isConnected()) {
-            close(); // First: see endConnection().
-            end(HealthStatus.PASSING, "connected");
-          }
-        } else if (current.isOver() || request.isComplete(current.text())) {
-          finish(request, current.text());
+        Verdict verdict = probe.verdict(current);
+        if (verdict != null) {
+          close(); // First: see Connection.close().
+          finish(current, verdict);
         }
       } catch (IOException e) {
         if (current.isConnected()) {
@@ -420,43 +352,46 @@ final class CheckRunner implements Closeable {
       }
     }
 
-    private void finish(HttpCheck request, String answer) {
-      Optional<HttpCheck> redirect;
+    private void finish(Probe.Link answered, Verdict verdict) {
+      Optional<? extends Probe> redirect;
       try {
-        redirect = request.redirect(answer);
+        redirect = probe.redirect(answered);
       } catch (IllegalArgumentException e) {
-        end(HealthStatus.CRITICAL, String.valueOf(e.getMessage()));
+        fail(String.valueOf(e.getMessage()));
         return;
       }
       if (redirect.isEmpty()) {
-        end(HttpCheck.status(answer), HttpCheck.reason(answer));
-        return;
+        end(verdict);
+      } else {
+        left = deadline - System.nanoTime();
+        probe = redirect.get();
+        start();
       }
-      close();
-      left = deadline - System.nanoTime();
-      connect(redirect.get(), HttpCheck.place(redirect.get().uri()));
     }
 
     void expire() {
       if (isResolving) {
-        String host = place.getHostString();
+        String host = probe.place().getHostString();
         lookups.getOrDefault(host, new HashSet<>()).remove(this);
         connect(knownNames.getOrDefault(host, List.of()));
       } else {
-        end(HealthStatus.CRITICAL, "timed out after " + spec.timeout().toMillis() + " ms");
+        end(probe.silence(spec.timeout()));
       }
     }
 
-    private void end(HealthStatus status, String output) {
-      CheckResult result = CheckResult.of(status, CheckSecrets.hide(spec, output));
+    private void fail(String reason) {
+      end(new Verdict(HealthStatus.CRITICAL, reason));
+    }
+
+    private void end(Verdict verdict) {
+      CheckResult result =
+          CheckResult.of(verdict.status(), CheckSecrets.hide(spec, verdict.text()));
       if (inside != null) {
         end(inside); // Only a refusal counts.
-      } else if (isInside && announced != null && status != HealthStatus.CRITICAL) {
-        close();
+      } else if (isInside && announced != null && result.status() != HealthStatus.CRITICAL) {
         inside = result;
-        http = null;
-        grpc = null;
-        place = announced;
+        left = Math.min(spec.timeout().toNanos(), REFUSAL_NANOS);
+        probe = probe.listening(announced);
         connect(List.of(announced.getAddress()));
       } else {
         end(result);
@@ -471,28 +406,10 @@ final class CheckRunner implements Closeable {
     }
 
     void close() {
-      Connection current = connection;
-      connection = null;
+      Probe.Link current = link;
+      link = null;
       if (current != null) {
         CheckRunner.close(current);
-        if (spec.kind() == CheckSpec.Kind.TCP || inside != null) {
-          endConnection();
-        }
-      }
-    }
-  }
-
-  /**
-   * Ends a connection that was closed; otherwise the selector does so at the next look. The kernel
-   * acknowledges the connection of a tcp check after some time, and then the server notices it.
-   */
-  private void endConnection() {
-    Selector current = selector;
-    if (current != null) {
-      try {
-        int unused = current.selectNow();
-      } catch (IOException e) {
-        LOG.log(Level.DEBUG, "cannot end a connection: " + e.getMessage());
       }
     }
   }
@@ -531,43 +448,6 @@ final class CheckRunner implements Closeable {
     }
     List<InetAddress> known = knownNames.getOrDefault(host, List.of());
     Objects.requireNonNull(lookups.remove(host)).forEach(check -> check.connect(known));
-  }
-
-  /**
-   * Returns host and port of a tcp check.
-   *
-   * @throws IllegalArgumentException if they are invalid
-   */
-  static InetSocketAddress parse(String target) {
-    try {
-      URI uri = URI.create("tcp://" + target);
-      InetSocketAddress place = place(uri, 0);
-      if (place.getPort() > 0 && target.equals(uri.getRawAuthority())) {
-        return place;
-      }
-    } catch (IllegalArgumentException e) {
-      // Reported below.
-    }
-    throw new IllegalArgumentException(
-        SafeText.quote(CheckSecrets.withoutSecrets(target))
-            + " is not HOST:PORT; write for example 127.0.0.1:5432");
-  }
-
-  /**
-   * Returns host and port of a URL without resolving the host. Unlike {@link URI#getHost}, it
-   * accepts an underscore, which the names of containers often have, and {@code :8080} for a port
-   * of this machine, as programs in Go do.
-   *
-   * @throws IllegalArgumentException if the URL has no valid host
-   */
-  static InetSocketAddress place(URI url, int defaultPort) {
-    Matcher place = PLACE.matcher(Objects.requireNonNullElse(url.getRawAuthority(), ""));
-    if (!place.matches()) {
-      throw new IllegalArgumentException("no host in " + url);
-    }
-    int port = place.group(2) == null ? 0 : Integer.parseInt(place.group(2));
-    String host = place.group(1).isEmpty() ? LOCALHOST : place.group(1);
-    return InetSocketAddress.createUnresolved(host, port > 0 ? port : defaultPort);
   }
 
   /**

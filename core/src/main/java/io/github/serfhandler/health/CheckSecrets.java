@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
  * </ul>
  */
 final class CheckSecrets {
-  private static final String HIDDEN = "***";
+  static final String HIDDEN = "***";
 
   /** A shorter value would be found everywhere, and protects nothing. */
   private static final int MIN_LENGTH = 4;
@@ -106,7 +106,7 @@ final class CheckSecrets {
   /** Returns what must not be shown, the longest first. */
   private static List<String> secrets(CheckSpec spec) {
     Set<String> found = new TreeSet<>();
-    if (spec.kind() == CheckSpec.Kind.RUN) {
+    if (spec.kind() == CheckKind.RUN) {
       addArguments(found, spec.target().subList(1, spec.target().size()));
     } else {
       spec.target().forEach(url -> addQuery(found, url));

@@ -1,20 +1,17 @@
 package io.github.serfhandler.health;
 
 import io.github.serfhandler.exec.Program;
-import java.net.InetSocketAddress;
-import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A check of a service. Immutable.
  *
  * @param id unique on this node
  * @param name for people; may be empty
- * @param target the URL of an http check, {@code HOST:PORT} of a tcp check, {@code
- *     HOST:PORT[/SERVICE]} of a grpc check, the program and its arguments of a run check; empty for
- *     ttl, the ID of the other service for alias
+ * @param target one text in the {@linkplain CheckKind#form form} of its kind; the program and its
+ *     arguments of a run check; empty for ttl, the ID of the other service for alias
  * @param interval the time from one run to the next; for ttl the longest time between two reports.
  *     Less than 1 s counts as 1 s.
  * @param timeout the longest duration of a run; ignored for ttl
@@ -27,7 +24,7 @@ import java.util.Locale;
 public record CheckSpec(
     String id,
     String name,
-    Kind kind,
+    CheckKind kind,
     List<String> target,
     Duration interval,
     Duration timeout,
@@ -60,27 +57,6 @@ public record CheckSpec(
   private static final Duration MAX_INTERVAL = Duration.ofDays(1);
   private static final Duration MIN_DEREGISTER = Duration.ofMinutes(1);
 
-  /** How a check finds out whether the service works. */
-  public enum Kind {
-    /** Requests a URL: 2xx passes, 429 warns. */
-    HTTP,
-    /** Connects to a port. */
-    TCP,
-    /** Asks the standard health service of a gRPC server. */
-    GRPC,
-    /** Runs a program: status 0 passes, 1 warns. */
-    RUN,
-    /** Waits for reports of the service itself. */
-    TTL,
-    /** Follows the checks of another service of this node. */
-    ALIAS;
-
-    /** Returns its name in the answers of the HTTP API. */
-    public String type() {
-      return name().toLowerCase(Locale.ROOT);
-    }
-  }
-
   /**
    * Checks the values.
    *
@@ -95,19 +71,17 @@ public record CheckSpec(
           "a check has at most %d arguments of together %d characters; run a script instead"
               .formatted(MAX_ARGUMENTS, MAX_TEXT));
     }
-    if (kind == Kind.RUN ? target.isEmpty() : target.size() != (kind == Kind.TTL ? 0 : 1)) {
+    if (kind == CheckKind.RUN
+        ? target.isEmpty()
+        : target.size() != (kind == CheckKind.TTL ? 0 : 1)) {
       throw new IllegalArgumentException("check " + id + ": its target is missing");
     }
-    if (kind == Kind.HTTP) {
-      URI unused = HttpCheck.parse(target.get(0));
-    } else if (kind == Kind.TCP) {
-      InetSocketAddress unused = CheckRunner.parse(target.get(0));
-    } else if (kind == Kind.GRPC) {
-      GrpcCheck unused = GrpcCheck.of(target.get(0), options.tls());
-    } else if (kind == Kind.RUN) {
+    Probe unusedProbe = kind.probe(target, options);
+    if (kind == CheckKind.RUN) {
       Program unused = Program.of(target, timeout);
     }
-    requireDuration("interval", interval, kind == Kind.TTL ? GoDuration.FOR_EVER : MAX_INTERVAL);
+    requireDuration(
+        "interval", interval, kind == CheckKind.TTL ? GoDuration.FOR_EVER : MAX_INTERVAL);
     requireDuration("timeout", timeout, MAX_INTERVAL);
     if (rise < 1 || fall < 1) {
       throw new IllegalArgumentException("rise and fall are at least 1");
@@ -121,7 +95,7 @@ public record CheckSpec(
   public CheckSpec(
       String id,
       String name,
-      Kind kind,
+      CheckKind kind,
       List<String> target,
       Duration interval,
       Duration timeout,
@@ -165,9 +139,14 @@ public record CheckSpec(
         options.asSeparate());
   }
 
+  /** Returns what it asks its server; null if it asks none. */
+  @Nullable Probe probe() {
+    return kind.probe(target, options);
+  }
+
   /** Returns whether it finds out the state itself; all others are told. */
   boolean runs() {
-    return kind != Kind.TTL && kind != Kind.ALIAS;
+    return kind != CheckKind.TTL && kind != CheckKind.ALIAS;
   }
 
   /** Returns the time from one run to the next, or between two reports. */

@@ -184,7 +184,7 @@ final class CheckStates {
   ServiceProof.Result since(long time, Registration service, Set<String> except) {
     for (CheckTracker check : service.checks.all()) {
       // What an alias follows is in the list itself.
-      if (!except.contains(name(check)) && check.spec.kind() != CheckSpec.Kind.ALIAS) {
+      if (!except.contains(name(check)) && check.spec.kind() != CheckKind.ALIAS) {
         boolean hasPassed = check.hasPassedSince(time);
         if (check.spec.runs()) {
           check.hurry(nanoTime.getAsLong(), PROOF_NANOS);
@@ -258,7 +258,7 @@ final class CheckStates {
     boolean isChanged = false;
     for (CheckTracker check : service.checks.all()) {
       boolean isDue = check.dueIn(now) == 0;
-      if (check.spec.kind() == CheckSpec.Kind.ALIAS) {
+      if (check.spec.kind() == CheckKind.ALIAS) {
         isChanged |= follow(service, check, drained);
       } else if (isDue && check.isReport()) {
         Duration interval = check.spec.period();
@@ -299,7 +299,7 @@ final class CheckStates {
             : CheckResult.of(HealthStatus.PASSING, id + " works");
     for (CheckTracker check : seen.add(id) ? other.checks.all() : List.<CheckTracker>of()) {
       CheckResult next =
-          check.spec.kind() == CheckSpec.Kind.ALIAS
+          check.spec.kind() == CheckKind.ALIAS
               ? followed(check, drained, seen)
               : CheckResult.of(check.status(), id + ": " + check.state().output());
       worst = next.status().compareTo(worst.status()) > 0 ? next : worst;

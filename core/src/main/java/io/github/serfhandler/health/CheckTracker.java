@@ -147,7 +147,7 @@ final class CheckTracker {
 
   /** Returns whether the service reports its state itself. */
   boolean isReport() {
-    return spec.kind() == CheckSpec.Kind.TTL;
+    return spec.kind() == CheckKind.TTL;
   }
 
   /** Gives the service time that it could not use: for its report, and until it is removed. */
@@ -168,7 +168,7 @@ final class CheckTracker {
 
   /** Returns the nanoseconds until it runs, or until the report of its service is overdue. */
   long dueIn(long now) {
-    boolean isAlias = spec.kind() == CheckSpec.Kind.ALIAS;
+    boolean isAlias = spec.kind() == CheckKind.ALIAS;
     return isRunning || isAlias ? WorkerThread.NEVER : Math.max(0, due - now);
   }
 

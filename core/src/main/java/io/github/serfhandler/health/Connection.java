@@ -1,10 +1,7 @@
 package io.github.serfhandler.health;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.github.serfhandler.util.Connections;
 import java.io.ByteArrayOutputStream;
-import java.io.Closeable;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -15,6 +12,7 @@ import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.util.Objects;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
@@ -30,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Like the probes of Kubernetes, it accepts any certificate: a check finds out whether the
  * service works, and believes nothing but the status.
  */
-final class Connection implements Closeable {
+final class Connection implements Probe.Link {
   /** The longest answer that is kept. */
   static final int MAX_BYTES = 8 * 1024;
 
@@ -39,20 +37,10 @@ final class Connection implements Closeable {
 
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-  /**
-   * What is sent.
-   *
-   * @param bytes may be empty
-   * @param server the name of the server for TLS; null for a connection without TLS
-   * @param protocol the name of the protocol inside TLS; empty for none
-   */
-  @SuppressWarnings("ArrayRecordComponent") // Requests are never compared.
-  record Request(byte[] bytes, @Nullable String server, String protocol) {}
-
   private final SocketChannel channel;
-  private final SelectionKey key;
   private final ByteBuffer request;
-  private final @Nullable SSLEngine tls;
+  private final @Nullable String server;
+  private final String protocol;
   private final ByteArrayOutputStream answer = new ByteArrayOutputStream(0);
 
   /** What is encrypted and not sent yet. */
@@ -63,37 +51,46 @@ final class Connection implements Closeable {
    */
   private ByteBuffer incoming = NOTHING;
 
+  private @Nullable SelectionKey key;
+  private @Nullable SSLEngine tls;
   private boolean isConnected;
   private boolean isOver;
 
   /**
-   * Begins to connect.
+   * Opens a socket.
    *
-   * @param owner the attachment of its key in the selector
+   * @param request empty for a connection that the server does not notice
+   * @param server the name of the server for TLS; null for a connection without TLS
+   * @param protocol the name of the protocol inside TLS; empty for none
    */
-  Connection(
-      SocketChannel channel,
-      Selector selector,
-      Object owner,
-      InetSocketAddress address,
-      Request request)
+  Connection(byte[] request, @Nullable String server, String protocol) throws IOException {
+    this.request = ByteBuffer.wrap(request);
+    this.server = server;
+    this.protocol = protocol;
+    this.channel = SocketChannel.open();
+  }
+
+  @Override
+  public void bind(InetSocketAddress own) throws IOException {
+    SocketChannel unused = channel.bind(own);
+  }
+
+  @Override
+  public void connect(InetSocketAddress address, Selector selector, Object owner)
       throws IOException {
-    this.channel = channel;
-    this.request = ByteBuffer.wrap(request.bytes());
-    String server = request.server();
-    this.tls = server == null ? null : engine(server, address.getPort(), request.protocol());
+    tls = server == null ? null : engine(server, address.getPort(), protocol);
     channel.configureBlocking(false);
-    if (request.bytes().length == 0) {
+    if (request.capacity() == 0) {
       Connections.hide(channel);
     }
-    this.key = channel.register(selector, SelectionKey.OP_CONNECT, owner);
+    key = channel.register(selector, SelectionKey.OP_CONNECT, owner);
     if (channel.connect(address)) {
       key.interestOps(SelectionKey.OP_WRITE);
     }
   }
 
-  /** Does what is possible now; {@link #isConnected}, {@link #answer} and others tell the state. */
-  void proceed() throws IOException {
+  @Override
+  public void proceed() throws IOException {
     if (!isConnected) {
       if (!isConnected(channel)) {
         return;
@@ -123,23 +120,19 @@ final class Connection implements Closeable {
     }
   }
 
-  boolean isConnected() {
+  @Override
+  public boolean isConnected() {
     return isConnected;
   }
 
-  /** Returns whether the server sends no more. */
-  boolean isOver() {
+  @Override
+  public boolean isOver() {
     return isOver || answer.size() >= MAX_BYTES;
   }
 
-  /** Returns what has arrived so far. */
-  byte[] answer() {
+  @Override
+  public byte[] answer() {
     return answer.toByteArray();
-  }
-
-  /** Returns what has arrived so far as a text. */
-  String text() {
-    return answer.toString(ISO_8859_1);
   }
 
   /** Returns whether all was sent. */
@@ -147,7 +140,8 @@ final class Connection implements Closeable {
     if (bytes.hasRemaining()) {
       int unused = channel.write(bytes);
     }
-    key.interestOps(bytes.hasRemaining() ? SelectionKey.OP_WRITE : SelectionKey.OP_READ);
+    Objects.requireNonNull(key)
+        .interestOps(bytes.hasRemaining() ? SelectionKey.OP_WRITE : SelectionKey.OP_READ);
     return !bytes.hasRemaining();
   }
 
@@ -207,6 +201,11 @@ final class Connection implements Closeable {
   @Override
   public void close() throws IOException {
     channel.close();
+    if (key != null && request.capacity() == 0) {
+      // Otherwise the selector ends it at its next look. The kernel acknowledges a connection
+      // without a request after some time, and then the server notices it.
+      int unused = key.selector().selectNow();
+    }
   }
 
   private static SSLEngine engine(String host, int port, String protocol) throws IOException {

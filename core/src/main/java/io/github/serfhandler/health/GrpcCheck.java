@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.json.JsonObject;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param place host and port, not resolved
  * @param service the service that the server is asked for; empty for the server itself
  */
-record GrpcCheck(InetSocketAddress place, String service, boolean tls) {
+record GrpcCheck(InetSocketAddress place, String service, boolean tls) implements Probe {
   private static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
   private static final String PATH = "/grpc.health.v1.Health/Check";
   private static final int MAX_SERVICE = 255;
@@ -53,7 +55,26 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) {
           "the service of a grpc check has at most " + MAX_SERVICE + " visible characters");
     }
     return new GrpcCheck(
-        CheckRunner.parse(slash < 0 ? target : target.substring(0, slash)), service, tls);
+        HostPort.parse(slash < 0 ? target : target.substring(0, slash)), service, tls);
+  }
+
+  static GrpcCheck of(String target, CheckOptions options) {
+    return of(target, options.tls());
+  }
+
+  @Override
+  public Link open(CheckOptions options) throws IOException {
+    return new Connection(request(), tls ? options.serverAt(place) : null, "h2");
+  }
+
+  @Override
+  public @Nullable Verdict verdict(Link link) {
+    return result(link.answer(), link.isOver());
+  }
+
+  @Override
+  public void describe(CheckSpec check, JsonObject.Builder json, boolean hasSecrets) {
+    json.put("GRPC", check.target().get(0)).put("GRPCUseTLS", tls);
   }
 
   byte[] request() {
@@ -136,7 +157,7 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) {
    *
    * @param isOver whether no more bytes follow
    */
-  static @Nullable CheckResult result(byte[] answer, boolean isOver) {
+  static @Nullable Verdict result(byte[] answer, boolean isOver) {
     int start = 0;
     while (answer.length - start >= HEADER_BYTES) {
       int length =
@@ -160,18 +181,18 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) {
     return isOver ? failed(start == 0 ? "the answer is not HTTP/2" : "the call failed") : null;
   }
 
-  private static CheckResult status(byte[] answer, int start, int end) {
+  private static Verdict status(byte[] answer, int start, int end) {
     int field = start + PREFIX_BYTES;
     int status = end > field + 1 && answer[field] == STATUS_FIELD ? answer[field + 1] : 0;
     return switch (status) {
-      case 1 -> CheckResult.of(HealthStatus.PASSING, "SERVING");
-      case 2 -> CheckResult.of(HealthStatus.CRITICAL, "NOT_SERVING");
+      case 1 -> new Verdict(HealthStatus.PASSING, "SERVING");
+      case 2 -> new Verdict(HealthStatus.CRITICAL, "NOT_SERVING");
       default -> failed("it answers with no status");
     };
   }
 
-  private static CheckResult failed(String reason) {
-    return CheckResult.of(
+  private static Verdict failed(String reason) {
+    return new Verdict(
         HealthStatus.CRITICAL,
         reason + "; the server needs the service grpc.health.v1.Health, which knows this service");
   }

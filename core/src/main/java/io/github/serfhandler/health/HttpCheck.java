@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;
@@ -14,16 +17,17 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The requests of an http check, and what their answers mean. It has no client of the JDK: those
- * would load some megabytes of classes, and their timeouts begin again with each byte. Immutable.
+ * An http check: it requests a URL; 2xx passes, 429 warns. It has no client of the JDK: those would
+ * load some megabytes of classes, and their timeouts begin again with each byte. Immutable.
  *
  * @param uri what is requested
  * @param details its method, headers and body
  * @param redirects how many redirects led to it
  */
-record HttpCheck(URI uri, CheckOptions.Request details, int redirects) {
+record HttpCheck(URI uri, CheckOptions.Request details, int redirects) implements Probe {
   private static final int MAX_REDIRECTS = 5;
   private static final int TOO_MANY_REQUESTS = 429;
   private static final int EARLY_HINTS = 103;
@@ -99,8 +103,43 @@ record HttpCheck(URI uri, CheckOptions.Request details, int redirects) {
     }
   }
 
-  static HttpCheck of(CheckSpec spec) {
-    return new HttpCheck(parse(spec.target().get(0)), spec.options().request(), 0);
+  static HttpCheck of(String url, CheckOptions options) {
+    return new HttpCheck(parse(url), options.request(), 0);
+  }
+
+  @Override
+  public Link open(CheckOptions options) throws IOException {
+    return new Connection(request(), isEncrypted() ? options.serverAt(place()) : null, "");
+  }
+
+  @Override
+  public @Nullable Verdict verdict(Link link) {
+    String answer = new String(link.answer(), ISO_8859_1);
+    return link.isOver() || isComplete(answer) ? new Verdict(status(answer), reason(answer)) : null;
+  }
+
+  @Override
+  public void describe(CheckSpec check, JsonObject.Builder json, boolean hasSecrets) {
+    String url = check.target().get(0);
+    json.put("HTTP", hasSecrets ? url : CheckSecrets.withoutSecrets(url));
+    if (!details.method().equals(CheckOptions.Request.GET.method())) {
+      json.put("Method", details.method());
+    }
+    if (!details.header().isEmpty()) {
+      JsonObject.Builder header = JsonObject.builder();
+      for (Map.Entry<String, List<String>> one : details.header().entrySet()) {
+        header.put(
+            one.getKey(),
+            JsonArray.ofTexts(hasSecrets ? one.getValue() : List.of(CheckSecrets.HIDDEN)));
+      }
+      json.put("Header", header.build());
+    }
+    if (!details.hasRedirects()) {
+      json.put("DisableRedirects", true);
+    }
+    if (!details.body().isEmpty()) {
+      json.put("Body", hasSecrets ? details.body() : CheckSecrets.HIDDEN);
+    }
   }
 
   /**
@@ -147,9 +186,14 @@ record HttpCheck(URI uri, CheckOptions.Request details, int redirects) {
     return isEncrypted(uri);
   }
 
+  @Override
+  public InetSocketAddress place() {
+    return place(uri);
+  }
+
   /** Returns host and port of a URL. */
   static InetSocketAddress place(URI uri) {
-    return CheckRunner.place(uri, isEncrypted(uri) ? 443 : 80);
+    return HostPort.of(uri, isEncrypted(uri) ? 443 : 80);
   }
 
   byte[] request() {
@@ -158,7 +202,7 @@ record HttpCheck(URI uri, CheckOptions.Request details, int redirects) {
     byte[] body = details.body().getBytes(UTF_8);
     Map<String, List<String>> header = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     String host = uri.getRawAuthority();
-    header.put("Host", List.of(host.startsWith(":") ? CheckRunner.LOCALHOST + host : host));
+    header.put("Host", List.of(host.startsWith(":") ? HostPort.LOCALHOST + host : host));
     header.put("User-Agent", List.of("serf-handler"));
     header.put("Accept", List.of("*/*"));
     header.putAll(details.header());
@@ -182,6 +226,11 @@ record HttpCheck(URI uri, CheckOptions.Request details, int redirects) {
   /** Returns whether nothing is missing of an answer, although its connection is still open. */
   boolean isComplete(String answer) {
     return Answer.of(answer).isComplete(details.method());
+  }
+
+  @Override
+  public Optional<HttpCheck> redirect(Link link) {
+    return redirect(new String(link.answer(), ISO_8859_1));
   }
 
   /**

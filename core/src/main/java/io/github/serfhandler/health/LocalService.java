@@ -195,7 +195,7 @@ public record LocalService(
   /** Returns whether its application reports the state of a check. */
   boolean takesReports(String checkId) {
     return checks.stream()
-        .anyMatch(check -> check.kind() == CheckSpec.Kind.TTL && check.id().equals(checkId));
+        .anyMatch(check -> check.kind() == CheckKind.TTL && check.id().equals(checkId));
   }
 
   /** Returns the same service as one of the settings. */

@@ -3,7 +3,6 @@ package io.github.serfhandler.health;
 import io.github.serfhandler.catalog.InstanceMetadata.TaggedAddress;
 import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.catalog.NameRules;
-import io.github.serfhandler.health.CheckSpec.Kind;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonNumber;
@@ -96,8 +95,12 @@ public final class RegistrationBody {
     return switch (unsupported) {
       case "Connect", "Kind", "Proxy" -> "serf-handler has no service mesh; leave it out";
       case "Ports" -> "register a service for each port";
-      default -> "use a check with HTTP, TCP, GRPC or TTL";
+      default -> "use a check with " + probing() + " or TTL";
     };
+  }
+
+  private static String probing() {
+    return String.join(", ", CheckKind.PROBING.stream().map(CheckKind::name).toList());
   }
 
   /** Reads the body of a request. */
@@ -311,29 +314,29 @@ public final class RegistrationBody {
 
   /** Returns the check that this registers. */
   public CheckSpec check(String defaultId, String defaultName) {
-    Map<Kind, List<String>> kinds = new EnumMap<>(Kind.class);
-    for (Kind kind : List.of(Kind.HTTP, Kind.TCP, Kind.GRPC)) {
+    Map<CheckKind, List<String>> kinds = new EnumMap<>(CheckKind.class);
+    for (CheckKind kind : CheckKind.PROBING) {
       if (isSet(kind.name())) {
         kinds.put(kind, List.of(text(kind.name())));
       }
     }
     Duration ttl = duration("TTL");
     if (!ttl.isZero()) {
-      kinds.put(Kind.TTL, List.of());
+      kinds.put(CheckKind.TTL, List.of());
     }
     if (isSet("AliasService")) {
-      kinds.put(Kind.ALIAS, List.of(text("AliasService")));
+      kinds.put(CheckKind.ALIAS, List.of(text("AliasService")));
     }
     if (hasPrograms && PROGRAMS.stream().anyMatch(this::isSet)) {
-      kinds.put(Kind.RUN, program());
+      kinds.put(CheckKind.RUN, program());
     }
     if (kinds.size() != 1) {
       throw new IllegalArgumentException(
-          "Invalid check: a check needs one of HTTP, TCP, GRPC, TTL and AliasService");
+          "Invalid check: a check needs one of " + probing() + ", TTL and AliasService");
     }
-    Map.Entry<Kind, List<String>> kind = kinds.entrySet().iterator().next();
+    Map.Entry<CheckKind, List<String>> kind = kinds.entrySet().iterator().next();
     Duration interval = ttl.isZero() ? duration("Interval") : ttl;
-    if (interval.isZero() && kind.getKey() == Kind.ALIAS) {
+    if (interval.isZero() && kind.getKey() == CheckKind.ALIAS) {
       interval = CheckSpec.DEFAULT_INTERVAL; // It follows at once.
     }
     if (interval.isZero()) {

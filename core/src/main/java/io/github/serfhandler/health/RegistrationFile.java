@@ -1,16 +1,17 @@
 package io.github.serfhandler.health;
 
-import io.github.serfhandler.health.CheckSpec.Kind;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
+import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -18,9 +19,13 @@ import java.util.stream.Collectors;
  *
  * <p>Earlier versions read the members beside {@link #ALL}, and must lose no service after a
  * downgrade: one entry that they reject costs them all. They know neither headers nor grpc checks;
- * such a check connects to the port there. The checks of the node are in a file of their own.
+ * such a check connects to the port there. A kind of check that they do not know at all is in a
+ * member that they do not read, so its service goes on without it. The checks of the node are in a
+ * file of their own.
  */
 final class RegistrationFile {
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+  private static final String CHECKS = "Checks";
   private static final String PRODUCT = "Product";
   private static final String ADDRESS = "Address";
   private static final String WITHOUT_TOKEN = "WithoutToken";
@@ -30,6 +35,13 @@ final class RegistrationFile {
 
   /** The checks that follow other services. Earlier versions reject a registration with them. */
   private static final String ALIASES = "Aliases";
+
+  /** The checks of all kinds that are newer than the aliases. */
+  private static final String NEWER = "NewerChecks";
+
+  /** What the member {@code Checks} can have. A new kind never belongs here. */
+  private static final Set<CheckKind> EARLIER_KINDS =
+      Set.of(CheckKind.HTTP, CheckKind.TCP, CheckKind.GRPC, CheckKind.TTL);
 
   /** The whole registration, if the other members are not enough. */
   private static final String ALL = "Registration";
@@ -71,25 +83,28 @@ final class RegistrationFile {
         place.text("ID").equals(LocalService.NODE)
             ? LocalService.node(all.checks("", ""), owner)
             : all.service(place.text(PRODUCT), Addresses.parse(place.text(ADDRESS)));
-    if (place.isSet(ALIASES)) {
-      List<CheckSpec> checks = new ArrayList<>(service.checks());
-      checks.addAll(
-          new RegistrationBody(JsonObject.EMPTY.with("Checks", json.required(ALIASES)))
-              .checks("", ""));
-      service = service.with(checks);
+    List<CheckSpec> checks = new ArrayList<>(service.checks());
+    for (String member : List.of(ALIASES, NEWER)) {
+      for (JsonValue check : json.member(member).orElse(JsonArray.EMPTY).asArray()) {
+        try {
+          checks.add(new RegistrationBody(check.asObject()).check("", ""));
+        } catch (IllegalArgumentException e) { // A kind of a later version.
+          LOG.log(
+              Level.WARNING, "ignoring a saved check of %s: %s".formatted(service, e.getMessage()));
+        }
+      }
     }
+    service = service.with(checks);
     return new Entry(
         place.isSet(UNRESOLVED) ? service.unresolved() : service, owner, place.isSet(UNVERIFIED));
   }
 
   private static JsonObject json(Entry one) {
     LocalService service = one.service();
-    Map<Boolean, List<CheckSpec>> byAlias =
-        service.checks().stream()
-            .collect(Collectors.partitioningBy(check -> check.kind() == Kind.ALIAS));
-    List<CheckSpec> aliases = byAlias.getOrDefault(true, List.of());
-    List<CheckSpec> others = byAlias.getOrDefault(false, List.of());
-    JsonObject all = ServiceJson.service(service).with("Checks", checks(others));
+    Map<String, List<CheckSpec>> byMember =
+        service.checks().stream().collect(Collectors.groupingBy(RegistrationFile::member));
+    List<CheckSpec> others = byMember.getOrDefault(CHECKS, List.of());
+    JsonObject all = ServiceJson.service(service).with(CHECKS, checks(others));
     JsonObject entry =
         all.with(PRODUCT, JsonValue.of(service.product()))
             .with(WITHOUT_TOKEN, JsonValue.of(!one.owner().isTrusted()))
@@ -100,8 +115,10 @@ final class RegistrationFile {
     if (service.details().isUnresolved()) {
       entry = entry.with(UNRESOLVED, JsonValue.of(true));
     }
-    if (!aliases.isEmpty()) {
-      entry = entry.with(ALIASES, checks(aliases));
+    for (String member : List.of(ALIASES, NEWER)) {
+      if (byMember.containsKey(member)) {
+        entry = entry.with(member, checks(byMember.get(member)));
+      }
     }
     if (service.isNode()) { // Earlier versions know one ID, and read the first entry.
       return entry.with("ID", JsonValue.of(LocalService.NODE));
@@ -125,8 +142,15 @@ final class RegistrationFile {
                     service.tags().stream().filter(tag -> tag.length() <= MAX_ENTRY).toList()))
             .with("Name", JsonValue.of(service.name()))
             .with("Meta", meta.build())
-            .with("Checks", JsonArray.of(others.stream().map(RegistrationFile::earlier).toList()));
+            .with(CHECKS, JsonArray.of(others.stream().map(RegistrationFile::earlier).toList()));
     return read(known).equals(one) ? known : known.with(ALL, all);
+  }
+
+  /** Returns the member of an entry that has a check. */
+  private static String member(CheckSpec check) {
+    return EARLIER_KINDS.contains(check.kind())
+        ? CHECKS
+        : check.kind() == CheckKind.ALIAS ? ALIASES : NEWER;
   }
 
   private static JsonArray checks(List<CheckSpec> checks) {
@@ -139,15 +163,13 @@ final class RegistrationFile {
   private static JsonObject earlier(CheckSpec check) {
     CheckOptions.Request request = check.options().request();
     String target = check.target().isEmpty() ? "" : HttpCheck.escaped(check.target().get(0));
-    boolean isPort = check.kind() == Kind.GRPC || !request.equals(CheckOptions.Request.GET);
-    if (isPort) {
-      InetSocketAddress place =
-          check.kind() == Kind.GRPC
-              ? GrpcCheck.of(target, false).place()
-              : HttpCheck.place(HttpCheck.parse(target));
+    CheckKind kind = check.kind();
+    Probe probe = check.probe();
+    if (probe != null && (kind == CheckKind.GRPC || !request.equals(CheckOptions.Request.GET))) {
+      kind = CheckKind.TCP;
+      InetSocketAddress place = probe.place();
       target = place.getHostString() + ":" + place.getPort();
     }
-    Kind kind = isPort ? Kind.TCP : check.kind();
     long interval = Math.min(check.period().toNanos(), MAX_INTERVAL.toNanos());
     JsonObject.Builder json =
         JsonObject.builder()
@@ -161,7 +183,7 @@ final class RegistrationFile {
     if (check.first() != HealthStatus.PENDING) {
       json.put("Status", check.first().word());
     }
-    return kind == Kind.TTL
+    return kind == CheckKind.TTL
         ? json.put("TTL", interval).build()
         : json.put(kind.name(), target).build();
   }

@@ -10,6 +10,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -59,7 +60,7 @@ public final class ServiceDefinitions {
           "weights");
 
   private static final Set<String> CHECK_KEYS =
-      Set.of(
+      withKinds(
           "alias_node",
           "alias_service",
           "args",
@@ -70,12 +71,10 @@ public final class ServiceDefinitions {
           "docker_container_id",
           "failures_before_critical",
           "failures_before_warning",
-          "grpc",
           "grpc_use_tls",
           "h2ping",
           "h2ping_use_tls",
           "header",
-          "http",
           "id",
           "interval",
           "method",
@@ -91,7 +90,6 @@ public final class ServiceDefinitions {
           "shell",
           "status",
           "success_before_passing",
-          "tcp",
           "tcp_use_tls",
           "timeout",
           "tls_server_name",
@@ -138,6 +136,12 @@ public final class ServiceDefinitions {
    */
   public List<String> warnings() {
     return List.copyOf(warnings);
+  }
+
+  private static Set<String> withKinds(String... keys) {
+    Set<String> all = new HashSet<>(List.of(keys));
+    CheckKind.PROBING.forEach(kind -> all.add(kind.type()));
+    return Set.copyOf(all);
   }
 
   private void attempt(String file, Runnable step) {

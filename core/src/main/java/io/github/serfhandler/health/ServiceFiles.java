@@ -13,7 +13,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -161,7 +160,7 @@ final class ServiceFiles {
   private static JsonObject json(CheckState check, UnaryOperator<String> shown) {
     return JsonObject.builder()
         .put("id", check.check().id())
-        .put("kind", check.check().kind().name().toLowerCase(Locale.ROOT))
+        .put("kind", check.check().kind().type())
         .put("status", check.status().word())
         .put("since", time(check.since()))
         .put("output", shown.apply(check.output()))

@@ -3,18 +3,14 @@ package io.github.serfhandler.health;
 import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
-import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Services and checks as clients of Consul write them, so that they can compare what comes back
  * with what they have sent. {@link RegistrationBody} reads the same. Stateless.
  */
 public final class ServiceJson {
-  private static final String HIDDEN = "***";
-
   private ServiceJson() {}
 
   /** Returns a service without its checks. */
@@ -81,42 +77,20 @@ public final class ServiceJson {
     if (options.separate()) {
       json.put("Separate", true);
     }
-    switch (check.kind()) {
-      case TTL -> json.put("TTL", GoDuration.text(check.interval()));
-      case HTTP -> {
-        String url = check.target().get(0);
-        json.put("HTTP", hasSecrets ? url : CheckSecrets.withoutSecrets(url));
-        putRequest(json, options.request(), hasSecrets);
-      }
-      case TCP -> json.put("TCP", check.target().get(0));
-      case GRPC -> json.put("GRPC", check.target().get(0)).put("GRPCUseTLS", options.tls());
-      case ALIAS -> json.put("AliasService", check.target().get(0));
-      case RUN -> json.put("Args", JsonArray.ofTexts(hasSecrets ? check.target() : List.of()));
+    Probe probe = check.probe();
+    if (probe != null) {
+      probe.describe(check, json, hasSecrets);
+    } else if (check.kind() == CheckKind.TTL) {
+      json.put("TTL", GoDuration.text(check.interval()));
+    } else if (check.kind() == CheckKind.ALIAS) {
+      json.put("AliasService", check.target().get(0));
+    } else {
+      json.put("Args", JsonArray.ofTexts(hasSecrets ? check.target() : List.of()));
     }
     if (!options.serverName().isEmpty()) {
       json.put("TLSServerName", options.serverName());
     }
     options.unused().members().forEach(json::put);
     return json.build();
-  }
-
-  private static void putRequest(
-      JsonObject.Builder json, CheckOptions.Request request, boolean hasSecrets) {
-    if (!request.method().equals(CheckOptions.Request.GET.method())) {
-      json.put("Method", request.method());
-    }
-    if (!request.header().isEmpty()) {
-      JsonObject.Builder header = JsonObject.builder();
-      for (Map.Entry<String, List<String>> one : request.header().entrySet()) {
-        header.put(one.getKey(), JsonArray.ofTexts(hasSecrets ? one.getValue() : List.of(HIDDEN)));
-      }
-      json.put("Header", header.build());
-    }
-    if (!request.hasRedirects()) {
-      json.put("DisableRedirects", true);
-    }
-    if (!request.body().isEmpty()) {
-      json.put("Body", hasSecrets ? JsonValue.of(request.body()) : JsonValue.of(HIDDEN));
-    }
   }
 }

@@ -11,8 +11,8 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.health.CheckKind;
 import io.github.serfhandler.health.CheckSpec;
-import io.github.serfhandler.health.CheckSpec.Kind;
 import io.github.serfhandler.health.HealthStatus;
 import io.github.serfhandler.health.LocalService;
 import io.github.serfhandler.health.LocalServices;
@@ -175,7 +175,7 @@ class RegistrationApiTest {
                     new CheckSpec(
                         "service:shop-8080",
                         "Service 'shop' check",
-                        Kind.HTTP,
+                        CheckKind.HTTP,
                         List.of("http://10.0.0.1:8080/actuator/health"),
                         Duration.ofSeconds(10),
                         Duration.ofSeconds(10),

@@ -14,6 +14,7 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -35,17 +36,15 @@ class CheckRunnerIT {
   private CheckRunner runner = new CheckRunner();
   private @Nullable InetSocketAddress announced;
 
-  private CheckResult run(CheckSpec.Kind kind, String... target) throws Exception {
+  private CheckResult run(CheckKind kind, String... target) throws Exception {
     return run(Duration.ofSeconds(60), kind, target);
   }
 
-  private CheckResult run(Duration timeout, CheckSpec.Kind kind, String... target)
-      throws Exception {
+  private CheckResult run(Duration timeout, CheckKind kind, String... target) throws Exception {
     return await(start(timeout, kind, target));
   }
 
-  private CompletableFuture<CheckResult> start(
-      Duration timeout, CheckSpec.Kind kind, String... target) {
+  private CompletableFuture<CheckResult> start(Duration timeout, CheckKind kind, String... target) {
     CheckSpec spec =
         new CheckSpec(
             "id",
@@ -92,7 +91,7 @@ class CheckRunnerIT {
   })
   void judgesAnHttpStatus(String line, HealthStatus status, String output) throws Exception {
     try (RawServer server = new RawServer(RawServer.status(line))) {
-      assertThat(run(CheckSpec.Kind.HTTP, "http://" + server.place() + "/health?a=b%20c"))
+      assertThat(run(CheckKind.HTTP, "http://" + server.place() + "/health?a=b%20c"))
           .isEqualTo(CheckResult.of(status, output));
       assertThat(server.path()).isEqualTo("/health?a=b%20c");
     }
@@ -110,7 +109,7 @@ class CheckRunnerIT {
           never.await();
         };
     try (RawServer server = new RawServer(open)) {
-      assertThat(run(CheckSpec.Kind.HTTP, "http://" + server.place()))
+      assertThat(run(CheckKind.HTTP, "http://" + server.place()))
           .isEqualTo(CheckResult.of(HealthStatus.PASSING, "200 OK"));
     }
   }
@@ -125,7 +124,7 @@ class CheckRunnerIT {
           }
         };
     try (RawServer server = new RawServer(endless)) {
-      CheckResult result = run(CheckSpec.Kind.HTTP, "http://" + server.place());
+      CheckResult result = run(CheckKind.HTTP, "http://" + server.place());
       assertThat(result).isEqualTo(CheckResult.of(HealthStatus.CRITICAL, "500 Error:"));
     }
   }
@@ -135,16 +134,16 @@ class CheckRunnerIT {
     RawServer.Answer redirect = RawServer.text("HTTP/1.1 302 Found\r\nLocation: a/b\r\n\r\n");
     try (RawServer target = new RawServer(RawServer.status("200 OK"));
         RawServer server = new RawServer(redirect)) {
-      assertThat(run(CheckSpec.Kind.HTTP, "http://" + server.place() + "/x/").output())
+      assertThat(run(CheckKind.HTTP, "http://" + server.place() + "/x/").output())
           .isEqualTo("more than 5 redirects");
       assertThat(server.path()).isEqualTo("/x/a/a/a/a/a/b");
       server.answer(
           RawServer.text("HTTP/1.1 301 a\r\nlocation: http://" + target.place() + "/y\r\n\r\n"));
-      assertThat(run(CheckSpec.Kind.HTTP, "http://" + server.place()).status())
+      assertThat(run(CheckKind.HTTP, "http://" + server.place()).status())
           .isEqualTo(HealthStatus.PASSING);
       assertThat(target.path()).isEqualTo("/y");
       server.answer(RawServer.text("HTTP/1.1 301 a\r\nLocation: file:///etc/passwd\r\n\r\n"));
-      assertThat(run(CheckSpec.Kind.HTTP, "http://" + server.place()).output())
+      assertThat(run(CheckKind.HTTP, "http://" + server.place()).output())
           .startsWith("redirect to \"file:///etc/passwd\" is not a URL");
     }
   }
@@ -152,7 +151,7 @@ class CheckRunnerIT {
   @Test
   void reportsWhatIsNotHttp() throws Exception {
     try (RawServer server = new RawServer(RawServer.text("220 smtp\u001b[31m\r\n"))) {
-      CheckResult result = run(CheckSpec.Kind.HTTP, "http://" + server.place());
+      CheckResult result = run(CheckKind.HTTP, "http://" + server.place());
       assertThat(result)
           .isEqualTo(
               CheckResult.of(HealthStatus.CRITICAL, "the answer is not HTTP: 220 smtp [31m"));
@@ -167,7 +166,7 @@ class CheckRunnerIT {
             .getServerSocketFactory()
             .createServerSocket(0, 50, InetAddress.getLoopbackAddress());
     try (RawServer server = new RawServer(socket, RawServer.status("200 OK"))) {
-      assertThat(run(CheckSpec.Kind.HTTP, "https://" + server.place() + "/"))
+      assertThat(run(CheckKind.HTTP, "https://" + server.place() + "/"))
           .isEqualTo(CheckResult.of(HealthStatus.PASSING, "200 OK"));
     }
   }
@@ -176,15 +175,15 @@ class CheckRunnerIT {
   void connectsToAPort() throws Exception {
     try (RawServer server = new RawServer(RawServer.text(""))) {
       String place = server.place();
-      assertThat(run(CheckSpec.Kind.TCP, place).status()).isEqualTo(HealthStatus.PASSING);
+      assertThat(run(CheckKind.TCP, place).status()).isEqualTo(HealthStatus.PASSING);
       String port = place.substring(place.indexOf(':'));
       for (String host : List.of("localhost", "")) {
-        assertThat(run(CheckSpec.Kind.TCP, host + port).status()).isEqualTo(HealthStatus.PASSING);
+        assertThat(run(CheckKind.TCP, host + port).status()).isEqualTo(HealthStatus.PASSING);
       }
     }
     try (Socket bound = new Socket()) {
       bound.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-      assertThat(run(CheckSpec.Kind.TCP, "127.0.0.1:" + bound.getLocalPort()))
+      assertThat(run(CheckKind.TCP, "127.0.0.1:" + bound.getLocalPort()))
           .isEqualTo(CheckResult.of(HealthStatus.CRITICAL, "Connection refused"));
     }
   }
@@ -199,8 +198,8 @@ class CheckRunnerIT {
         announced = new InetSocketAddress(other, port);
         for (CheckResult result :
             List.of(
-                run(CheckSpec.Kind.TCP, "127.0.0.1:" + port),
-                run(CheckSpec.Kind.HTTP, "http://localhost:" + port))) {
+                run(CheckKind.TCP, "127.0.0.1:" + port),
+                run(CheckKind.HTTP, "http://localhost:" + port))) {
           if (bound.equals("0.0.0.0")) {
             assertThat(result.status()).isEqualTo(HealthStatus.PASSING);
             assertThat(result.output()).isIn("connected", "200 OK");
@@ -216,11 +215,29 @@ class CheckRunnerIT {
         }
         // An address of another machine, as behind NAT, or another port.
         announced = new InetSocketAddress(InetAddress.getByName("192.0.2.1"), port);
-        assertThat(run(CheckSpec.Kind.TCP, "127.0.0.1:" + port).output()).isEqualTo("connected");
+        assertThat(run(CheckKind.TCP, "127.0.0.1:" + port).output()).isEqualTo("connected");
         announced = new InetSocketAddress(other, 1);
-        assertThat(run(CheckSpec.Kind.TCP, "127.0.0.1:" + port).output()).isEqualTo("connected");
+        assertThat(run(CheckKind.TCP, "127.0.0.1:" + port).output()).isEqualTo("connected");
         assertThat(server.place()).isNotEmpty();
       }
+    }
+  }
+
+  @Test
+  void aGrpcServerFailsIfOthersCannotConnect() throws Exception {
+    byte[] serving = HexFormat.of().parseHex("000007000000000001" + "0000000002" + "0801");
+    CountDownLatch end = new CountDownLatch(1);
+    RawServer.Answer answer =
+        out -> {
+          out.write(serving);
+          end.await();
+        };
+    try (RawServer server = new RawServer(answer)) {
+      assertThat(run(CheckKind.GRPC, server.place()).output()).isEqualTo("SERVING");
+      announced = new InetSocketAddress("127.0.0.2", HostPort.parse(server.place()).getPort());
+      assertThat(run(CheckKind.GRPC, server.place()).output()).startsWith("it works at localhost");
+    } finally {
+      end.countDown();
     }
   }
 
@@ -230,7 +247,7 @@ class CheckRunnerIT {
     InetAddress local = InetAddress.getLoopbackAddress();
     try (ServerSocket server = new ServerSocket(0, 5, local)) {
       for (int i = 0; i < 3; i++) {
-        assertThat(run(CheckSpec.Kind.TCP, "127.0.0.1:" + server.getLocalPort()).output())
+        assertThat(run(CheckKind.TCP, "127.0.0.1:" + server.getLocalPort()).output())
             .isEqualTo("connected");
       }
       try (Socket client = new Socket(local, server.getLocalPort());
@@ -273,32 +290,32 @@ class CheckRunnerIT {
 
   @Test
   void acceptsHostNamesWithAnUnderscore() {
-    assertThat(CheckRunner.parse("web_1:5432").getHostString()).isEqualTo("web_1");
-    assertThat(CheckRunner.parse("[::1]:5432").getPort()).isEqualTo(5432);
+    assertThat(HostPort.parse("web_1:5432").getHostString()).isEqualTo("web_1");
+    assertThat(HostPort.parse("[::1]:5432").getPort()).isEqualTo(5432);
     for (String target :
         List.of("web_1", "web_1:0", "web_1:1/a", "a@web_1:1", "[::x]:1", ":0", ":")) {
-      assertThatThrownBy(() -> CheckRunner.parse(target)).hasMessageContaining("is not HOST:PORT");
+      assertThatThrownBy(() -> HostPort.parse(target)).hasMessageContaining("is not HOST:PORT");
     }
   }
 
   @Test
   void judgesTheStatusOfAProgram() throws Exception {
-    assertThat(run(CheckSpec.Kind.RUN, "/bin/sh", "-c", "echo fine"))
+    assertThat(run(CheckKind.RUN, "/bin/sh", "-c", "echo fine"))
         .isEqualTo(CheckResult.of(HealthStatus.PASSING, "status 0: fine"));
-    assertThat(run(CheckSpec.Kind.RUN, "/bin/sh", "-c", "echo full; exit 1"))
+    assertThat(run(CheckKind.RUN, "/bin/sh", "-c", "echo full; exit 1"))
         .matches(result -> result.status() == HealthStatus.WARNING)
         .matches(result -> result.output().equals("status 1 (warning): full"));
-    assertThat(run(CheckSpec.Kind.RUN, "/bin/sh", "-c", "echo full >&2; exit 2"))
+    assertThat(run(CheckKind.RUN, "/bin/sh", "-c", "echo full >&2; exit 2"))
         .isEqualTo(CheckResult.of(HealthStatus.CRITICAL, "status 2: full"));
-    assertThat(run(CheckSpec.Kind.RUN, "/bin/sh", "-c", "kill -9 $$").status())
+    assertThat(run(CheckKind.RUN, "/bin/sh", "-c", "kill -9 $$").status())
         .isEqualTo(HealthStatus.CRITICAL);
   }
 
   @Test
   void reportsAFaultOfTheCheckItself() throws Exception {
-    assertThat(run(CheckSpec.Kind.RUN, "/missing/program").problem())
+    assertThat(run(CheckKind.RUN, "/missing/program").problem())
         .startsWith("cannot start /missing/program: ");
-    assertThat(run(CheckSpec.Kind.HTTP, "http://no-such-host.invalid/").problem())
+    assertThat(run(CheckKind.HTTP, "http://no-such-host.invalid/").problem())
         .startsWith("cannot resolve the name of http://no-such-host.invalid/");
   }
 
@@ -311,16 +328,16 @@ class CheckRunnerIT {
         RawServer healthy = new RawServer(RawServer.status("200 OK"))) {
       List<CompletableFuture<CheckResult>> waiting = new ArrayList<>();
       for (int i = 0; i < 256; i++) {
-        waiting.add(start(hour, CheckSpec.Kind.HTTP, "http://" + hanging.place()));
-        waiting.add(start(hour, CheckSpec.Kind.HTTP, "https://" + hanging.place()));
+        waiting.add(start(hour, CheckKind.HTTP, "http://" + hanging.place()));
+        waiting.add(start(hour, CheckKind.HTTP, "https://" + hanging.place()));
       }
       for (int i = 0; i < 64; i++) {
-        waiting.add(start(hour, CheckSpec.Kind.RUN, "/bin/sleep", "1000"));
+        waiting.add(start(hour, CheckKind.RUN, "/bin/sleep", "1000"));
       }
-      assertThat(run(CheckSpec.Kind.HTTP, "http://" + healthy.place()).status())
+      assertThat(run(CheckKind.HTTP, "http://" + healthy.place()).status())
           .isEqualTo(HealthStatus.PASSING);
-      assertThat(run(CheckSpec.Kind.TCP, healthy.place()).status()).isEqualTo(HealthStatus.PASSING);
-      assertThat(run(CheckSpec.Kind.RUN, "/bin/true").status()).isEqualTo(HealthStatus.PASSING);
+      assertThat(run(CheckKind.TCP, healthy.place()).status()).isEqualTo(HealthStatus.PASSING);
+      assertThat(run(CheckKind.RUN, "/bin/true").status()).isEqualTo(HealthStatus.PASSING);
       assertThat(waiting).noneMatch(CompletableFuture::isDone);
     }
   }
@@ -345,10 +362,10 @@ class CheckRunnerIT {
     try (RawServer server = new RawServer(RawServer.status("200 OK"))) {
       String port = server.place().substring(server.place().indexOf(':'));
       Duration hour = Duration.ofHours(1);
-      CompletableFuture<CheckResult> first = start(hour, CheckSpec.Kind.TCP, "slow" + port);
-      assertThat(run(CheckSpec.Kind.HTTP, "http://other" + port).status())
+      CompletableFuture<CheckResult> first = start(hour, CheckKind.TCP, "slow" + port);
+      assertThat(run(CheckKind.HTTP, "http://other" + port).status())
           .isEqualTo(HealthStatus.PASSING);
-      assertThat(run(Duration.ofMillis(1), CheckSpec.Kind.HTTP, "http://slow" + port).problem())
+      assertThat(run(Duration.ofMillis(1), CheckKind.HTTP, "http://slow" + port).problem())
           .startsWith("cannot resolve the name of http://slow" + port);
       assertThat(first).isNotDone();
       assertThat(slow).hasValue(1);
@@ -364,9 +381,9 @@ class CheckRunnerIT {
     runner = new CheckRunner(host -> names.getOrDefault(host, List.of()));
     try (RawServer server = new RawServer(RawServer.status("200 OK"))) {
       String target = "web" + server.place().substring(server.place().indexOf(':'));
-      assertThat(run(CheckSpec.Kind.TCP, target).status()).isEqualTo(HealthStatus.PASSING);
+      assertThat(run(CheckKind.TCP, target).status()).isEqualTo(HealthStatus.PASSING);
       names.clear();
-      assertThat(run(CheckSpec.Kind.TCP, target).status()).isEqualTo(HealthStatus.PASSING);
+      assertThat(run(CheckKind.TCP, target).status()).isEqualTo(HealthStatus.PASSING);
     }
   }
 }

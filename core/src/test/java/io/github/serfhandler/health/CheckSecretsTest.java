@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class CheckSecretsTest {
-  private static String hide(CheckSpec.Kind kind, String output, String... target) {
+  private static String hide(CheckKind kind, String output, String... target) {
     return CheckSecrets.hide(Services.check("id", kind, target), output);
   }
 
@@ -26,7 +26,7 @@ class CheckSecretsTest {
   void hidesTheQueryOfAUrl(String output, String shown) {
     String url = "http://web:8080/health?token=s3cret&pass=a%20b+c&x=1";
     String all = output.replace("?token=s3cret", url.substring(url.indexOf('?')));
-    assertThat(hide(CheckSpec.Kind.HTTP, all, url)).isEqualTo(shown);
+    assertThat(hide(CheckKind.HTTP, all, url)).isEqualTo(shown);
   }
 
   @ParameterizedTest
@@ -51,15 +51,10 @@ class CheckSecretsTest {
     List<String> words = new ArrayList<>(List.of("/usr/bin/check"));
     words.addAll(List.of(arguments.split(" ")));
     words.addAll(List.of("-h", "localhost", "-p", "5432", "/run/db", "--refused"));
-    assertThat(hide(CheckSpec.Kind.RUN, output, words.toArray(String[]::new))).isEqualTo(shown);
+    assertThat(hide(CheckKind.RUN, output, words.toArray(String[]::new))).isEqualTo(shown);
     // The same as a script.
     assertThat(
-            hide(
-                CheckSpec.Kind.RUN,
-                output,
-                "/bin/sh",
-                "-c",
-                String.join(" ", words) + " | grep PONG"))
+            hide(CheckKind.RUN, output, "/bin/sh", "-c", String.join(" ", words) + " | grep PONG"))
         .isEqualTo(shown);
   }
 
@@ -68,7 +63,7 @@ class CheckSecretsTest {
     String output = "status 7: curl: (7) Failed to connect to localhost port 8080: PONG expected";
     assertThat(
             hide(
-                CheckSpec.Kind.RUN,
+                CheckKind.RUN,
                 output,
                 "/bin/sh",
                 "-c",
@@ -91,9 +86,9 @@ class CheckSecretsTest {
   void invalidUrlsAreReportedWithoutSecrets() {
     for (String url : List.of("ftp://web/?geheim", "http://a:geheim@web/", "//a:geheim@x:y?z")) {
       assertThatThrownBy(() -> HttpCheck.parse(url)).hasMessageNotContaining("geheim");
-      assertThatThrownBy(() -> CheckRunner.parse(url)).hasMessageNotContaining("geheim");
+      assertThatThrownBy(() -> HostPort.parse(url)).hasMessageNotContaining("geheim");
     }
-    assertThat(Services.check("id", CheckSpec.Kind.TCP, "geheim:80")).hasToString("id");
+    assertThat(Services.check("id", CheckKind.TCP, "geheim:80")).hasToString("id");
   }
 
   /** What an application prints about itself, here and for other nodes. */
@@ -112,7 +107,7 @@ class CheckSecretsTest {
           503 Service Unavailable: the database db1:5432 is down | 503 Service Unavailable: the database db1:5432 is down | 503 Service Unavailable: the database db1:5432 is down
           """)
   void hidesValuesOfAnAnswer(String answer, String here, String elsewhere) {
-    String shown = hide(CheckSpec.Kind.HTTP, answer, "http://127.0.0.1:80/");
+    String shown = hide(CheckKind.HTTP, answer, "http://127.0.0.1:80/");
     assertThat(shown).isEqualTo(here);
     assertThat(CheckSecrets.withoutValues(shown)).isEqualTo(elsewhere);
   }

@@ -18,7 +18,7 @@ class CheckTrackerTest {
           new CheckSpec(
               "id",
               "",
-              CheckSpec.Kind.TCP,
+              CheckKind.TCP,
               List.of("127.0.0.1:1"),
               Duration.ofSeconds(10),
               Duration.ofSeconds(1),

@@ -15,7 +15,7 @@ class GrpcCheckTest {
   /** Settings, and the headers of an answer. */
   private static final String HEAD = "000000 04 00 00000000  000001 01 04 00000001 88";
 
-  private static CheckResult result(String hex, boolean isOver) {
+  private static Probe.Verdict result(String hex, boolean isOver) {
     return GrpcCheck.result(HexFormat.of().parseHex(hex.replace(" ", "")), isOver);
   }
 
@@ -29,10 +29,10 @@ class GrpcCheckTest {
     "000004 03 00 00000001 00000001, CRITICAL, the call failed",
   })
   void judgesTheFirstMessage(String frame, HealthStatus status, String output) {
-    CheckResult result = result(HEAD + frame, false);
+    Probe.Verdict result = result(HEAD + frame, false);
     assertThat(result).isNotNull();
     assertThat(result.status()).isEqualTo(status);
-    assertThat(result.output()).contains(output);
+    assertThat(result.text()).contains(output);
   }
 
   @Test
@@ -42,8 +42,8 @@ class GrpcCheckTest {
     for (int length = 0; length < bytes.length; length++) {
       assertThat(GrpcCheck.result(Arrays.copyOf(bytes, length), false)).isNull();
     }
-    assertThat(result(HEAD, true).output()).contains("the call failed");
-    assertThat(GrpcCheck.result("HTTP/1.1 400 Bad Request\r\n".getBytes(ISO_8859_1), true).output())
+    assertThat(result(HEAD, true).text()).contains("the call failed");
+    assertThat(GrpcCheck.result("HTTP/1.1 400 Bad Request\r\n".getBytes(ISO_8859_1), true).text())
         .contains("not HTTP/2");
   }
 

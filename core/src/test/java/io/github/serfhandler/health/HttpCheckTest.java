@@ -50,7 +50,7 @@ class HttpCheckTest {
   @Test
   void acceptsUrlsAsOtherClientsDo() {
     CheckSpec spec = spec("{\"HTTP\": \"http://a/ü?q={a|b} \\\"c\\\"\", \"Interval\": \"1s\"}");
-    HttpCheck check = HttpCheck.of(spec);
+    HttpCheck check = check(spec);
     assertThat(new String(check.request(), ISO_8859_1))
         .startsWith("GET /%C3%BC?q=%7Ba%7Cb%7D%20%22c%22 HTTP/1.1\r\n");
     assertThat(check.redirect("HTTP/1.1 302 Found\r\nLocation: /x?m=log in\r\n\r\n"))
@@ -74,13 +74,17 @@ class HttpCheckTest {
   void followsNoRedirectIfTheRegistrationForbidsIt() {
     String check = "{\"HTTP\": \"http://a/\", \"Interval\": \"1s\"%s}";
     String answer = "HTTP/1.1 302 Found\r\nLocation: /login\r\n\r\n";
-    assertThat(HttpCheck.of(spec(check.formatted(""))).redirect(answer)).isPresent();
+    assertThat(check(spec(check.formatted(""))).redirect(answer)).isPresent();
     CheckSpec without = spec(check.formatted(", \"DisableRedirects\": true"));
-    assertThat(HttpCheck.of(without).redirect(answer)).isEmpty();
+    assertThat(check(without).redirect(answer)).isEmpty();
     assertThat(HttpCheck.status(answer)).isEqualTo(HealthStatus.CRITICAL);
     assertThat(spec(ServiceJson.check(without, /* hasSecrets= */ true).compact()))
         .as("after a restart")
         .isEqualTo(without);
+  }
+
+  private static HttpCheck check(CheckSpec spec) {
+    return HttpCheck.of(spec.target().get(0), spec.options());
   }
 
   private static CheckSpec spec(String json) {

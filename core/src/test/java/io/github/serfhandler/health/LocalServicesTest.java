@@ -61,7 +61,7 @@ class LocalServicesTest {
   }
 
   private static CheckSpec http(int number) {
-    return Services.check("http" + number, CheckSpec.Kind.HTTP, "http://127.0.0.1:1/");
+    return Services.check("http" + number, CheckKind.HTTP, "http://127.0.0.1:1/");
   }
 
   private ServiceState only() {
@@ -206,8 +206,7 @@ class LocalServicesTest {
   void limitsTheLengthOfAllRegistrations() {
     CheckSpec[] long1 =
         IntStream.range(0, 16)
-            .mapToObj(
-                i -> Services.check("c" + i, CheckSpec.Kind.HTTP, "http://a/" + "x".repeat(2000)))
+            .mapToObj(i -> Services.check("c" + i, CheckKind.HTTP, "http://a/" + "x".repeat(2000)))
             .toArray(CheckSpec[]::new);
     assertThatThrownBy(
             () -> IntStream.range(1, 256).forEach(port -> services.register(web(port, long1))))
@@ -874,7 +873,7 @@ class LocalServicesTest {
   void theNodeCanFollowAService() {
     services.register(web(80, ttl("ttl", TTL, Duration.ZERO)));
     services.register(web(81));
-    services.addCheck("", Services.check("alias", CheckSpec.Kind.ALIAS, "web-80"), Owner.TRUSTED);
+    services.addCheck("", Services.check("alias", CheckKind.ALIAS, "web-80"), Owner.TRUSTED);
     for (HealthStatus status : List.of(CRITICAL, PASSING)) {
       assertThat(services.report("ttl", status, "")).isTrue();
       assertThat(services.start()).isEmpty();

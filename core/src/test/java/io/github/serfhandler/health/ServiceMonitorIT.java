@@ -88,7 +88,7 @@ class ServiceMonitorIT {
     await().untilAsserted(() -> assertThat(tags()).isEqualTo(tags));
   }
 
-  private static CheckSpec check(String id, CheckSpec.Kind kind, Duration timeout, String target) {
+  private static CheckSpec check(String id, CheckKind kind, Duration timeout, String target) {
     return new CheckSpec(
         id,
         "",
@@ -113,8 +113,7 @@ class ServiceMonitorIT {
   @Test
   void announcesAServiceThatFailsAndReturns() throws Exception {
     RawServer server = serve(RawServer.status("200 OK"));
-    services.register(
-        web(80, Services.check("a", CheckSpec.Kind.HTTP, "http://" + server.place())));
+    services.register(web(80, Services.check("a", CheckKind.HTTP, "http://" + server.place())));
     Map<String, String> up = Map.of("products", "shop", "svc", "shop/web:80");
     awaitTags(up);
     server.answer(RawServer.status("500 Error"));
@@ -129,9 +128,8 @@ class ServiceMonitorIT {
   @Test
   void changesNoTagWhenTheProcessRestarts() throws Exception {
     RawServer server = serve(RawServer.status("200 OK"));
-    services.register(
-        web(80, Services.check("a", CheckSpec.Kind.HTTP, "http://" + server.place())));
-    services.register(web(81, Services.check("b", CheckSpec.Kind.TCP, "127.0.0.1:1")));
+    services.register(web(80, Services.check("a", CheckKind.HTTP, "http://" + server.place())));
+    services.register(web(81, Services.check("b", CheckKind.TCP, "127.0.0.1:1")));
     await().until(() -> tags().getOrDefault("down", "").equals("shop/web:81"));
     await().until(() -> tags().get("svc").contains("shop/web:80"));
     int changes = agent.requests("tags").size();
@@ -166,7 +164,7 @@ class ServiceMonitorIT {
     RawServer server = serve(RawServer.status("200 OK"));
     for (int port = 80; port < 83; port++) {
       String target = "http://" + server.place();
-      services.register(web(port, Services.check("c" + port, CheckSpec.Kind.HTTP, target)));
+      services.register(web(port, Services.check("c" + port, CheckKind.HTTP, target)));
     }
     await().until(() -> tags().getOrDefault("svc", "").split(",", -1).length == 3);
     monitor.close();
@@ -270,15 +268,14 @@ class ServiceMonitorIT {
         List.of(
             web(
                     80,
-                    Services.check("hanging", CheckSpec.Kind.HTTP, "http://" + hanging.place()),
-                    Services.check("encrypted", CheckSpec.Kind.HTTP, "https://" + dripping.place()),
-                    Services.check("dripping", CheckSpec.Kind.HTTP, "http://" + dripping.place()),
-                    Services.check("endless", CheckSpec.Kind.HTTP, "http://" + endless.place()),
-                    Services.check(
-                        "program", CheckSpec.Kind.RUN, "/bin/sh", "-c", "yes; sleep 1000"))
+                    Services.check("hanging", CheckKind.HTTP, "http://" + hanging.place()),
+                    Services.check("encrypted", CheckKind.HTTP, "https://" + dripping.place()),
+                    Services.check("dripping", CheckKind.HTTP, "http://" + dripping.place()),
+                    Services.check("endless", CheckKind.HTTP, "http://" + endless.place()),
+                    Services.check("program", CheckKind.RUN, "/bin/sh", "-c", "yes; sleep 1000"))
                 .asConfigured()));
     services.register(
-        web(81, Services.check("healthy", CheckSpec.Kind.HTTP, "http://" + healthy.place())));
+        web(81, Services.check("healthy", CheckKind.HTTP, "http://" + healthy.place())));
     await().until(() -> tags().getOrDefault("down", "").equals("shop/web:80"));
     await().until(() -> tags().getOrDefault("svc", "").contains("shop/web:81"));
     for (String one : List.of("hanging", "encrypted", "dripping", "endless", "program")) {
@@ -313,8 +310,8 @@ class ServiceMonitorIT {
         List.of(
             web(
                     80,
-                    check("http", CheckSpec.Kind.HTTP, HOUR, "http://" + server.place()),
-                    check("run", CheckSpec.Kind.RUN, HOUR, program.toString()))
+                    check("http", CheckKind.HTTP, HOUR, "http://" + server.place()),
+                    check("run", CheckKind.RUN, HOUR, program.toString()))
                 .asConfigured()));
     assertThat(tags()).doesNotContainKey("svc");
     await().until(() -> hangs.getCount() == 0 && Files.exists(begun));
@@ -336,9 +333,7 @@ class ServiceMonitorIT {
     CountDownLatch never = new CountDownLatch(1);
     RawServer hanging = serve(out -> never.await());
     services.register(
-        web(
-            80,
-            check("late", CheckSpec.Kind.HTTP, Duration.ofNanos(1), "http://" + hanging.place())));
+        web(80, check("late", CheckKind.HTTP, Duration.ofNanos(1), "http://" + hanging.place())));
     await().until(() -> tags().getOrDefault("down", "").equals("shop/web:80"));
   }
 

@@ -25,8 +25,7 @@ class ServiceProofTest {
   void register() {
     services.onChange(() -> {}); // As a monitor does.
     services.adopt(new ServiceTags(Map.of("products", "shop")));
-    services.register(
-        web(8080, Services.check("http", CheckSpec.Kind.HTTP, "http://127.0.0.1:1/")));
+    services.register(web(8080, Services.check("http", CheckKind.HTTP, "http://127.0.0.1:1/")));
   }
 
   /** Runs the checks that are due after this time; returns how many. */

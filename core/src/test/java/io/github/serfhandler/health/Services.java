@@ -20,20 +20,16 @@ final class Services {
   }
 
   /** Returns a check that runs each second and has two seconds for it. */
-  static CheckSpec check(String id, CheckSpec.Kind kind, String... target) {
+  static CheckSpec check(String id, CheckKind kind, String... target) {
     return check(id, kind, Duration.ofSeconds(1), Duration.ZERO, target);
   }
 
   static CheckSpec ttl(String id, Duration interval, Duration deregisterAfter) {
-    return check(id, CheckSpec.Kind.TTL, interval, deregisterAfter);
+    return check(id, CheckKind.TTL, interval, deregisterAfter);
   }
 
   private static CheckSpec check(
-      String id,
-      CheckSpec.Kind kind,
-      Duration interval,
-      Duration deregisterAfter,
-      String... target) {
+      String id, CheckKind kind, Duration interval, Duration deregisterAfter, String... target) {
     return new CheckSpec(
         id,
         "check " + id,

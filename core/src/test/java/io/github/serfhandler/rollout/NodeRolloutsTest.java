@@ -18,6 +18,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.ManagedFiles;
+import io.github.serfhandler.health.CheckKind;
 import io.github.serfhandler.health.CheckOptions;
 import io.github.serfhandler.health.CheckSpec;
 import io.github.serfhandler.health.HealthStatus;
@@ -83,7 +84,7 @@ class NodeRolloutsTest {
                 new CheckSpec(
                     "ttl",
                     "ttl",
-                    CheckSpec.Kind.TTL,
+                    CheckKind.TTL,
                     List.of(),
                     Duration.ofHours(1),
                     Duration.ofSeconds(1),

@@ -27,6 +27,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.GroupStatus;
 import io.github.serfhandler.files.GroupStatus.FileStatus;
 import io.github.serfhandler.fleet.FleetWatch;
+import io.github.serfhandler.health.CheckKind;
 import io.github.serfhandler.health.CheckSpec;
 import io.github.serfhandler.health.HealthStatus;
 import io.github.serfhandler.health.LocalService;
@@ -310,7 +311,7 @@ class DashboardTest {
         new CheckSpec(
             "alive",
             "",
-            CheckSpec.Kind.TTL,
+            CheckKind.TTL,
             List.of(),
             Duration.ofHours(1),
             Duration.ofSeconds(1),

@@ -10,6 +10,7 @@ import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ScriptFile;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.handler.ScriptSpec;
+import io.github.serfhandler.health.CheckKind;
 import io.github.serfhandler.health.CheckSpec;
 import io.github.serfhandler.health.LocalService;
 import io.github.serfhandler.rule.Rule;
@@ -43,7 +44,7 @@ public final class MissingPrograms {
     MissingPrograms missing = new MissingPrograms(environment);
     for (LocalService service : settings.value(SettingsTable.SERVICES)) {
       for (CheckSpec check : service.checks()) {
-        if (check.kind() == CheckSpec.Kind.RUN) {
+        if (check.kind() == CheckKind.RUN) {
           missing.check("check of the service " + service + ": ", check.target(), Optional.empty());
         }
       }

@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.settings;
 
 import io.github.serfhandler.app.settings.Fields.Field;
+import io.github.serfhandler.health.CheckKind;
 import io.github.serfhandler.health.CheckOptions;
 import io.github.serfhandler.health.CheckSpec;
 import io.github.serfhandler.health.HealthStatus;
@@ -13,15 +14,13 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** A check of a service, always a mapping with one of http, tcp, grpc, run and ttl. Immutable. */
+/** A check of a service, always a mapping with one {@link CheckKind}. Immutable. */
 final class ChecksType extends MappingType<CheckSpec> {
   private static final Duration PROGRAM_TIMEOUT = Duration.ofSeconds(10);
 
   static final class CheckFields {
     static final List<Field<?>> ALL = new ArrayList<>();
-    static final Field<String> HTTP = Field.in(ALL, "http", ValueTypes.text("URL"));
-    static final Field<String> TCP = Field.in(ALL, "tcp", ValueTypes.text("HOST:PORT"));
-    static final Field<String> GRPC = Field.in(ALL, "grpc", ValueTypes.text("HOST:PORT[/SERVICE]"));
+    static final Map<CheckKind, Field<String>> PROBING = probing();
     static final Field<List<String>> RUN =
         Field.in(ALL, "run", new Fields.CommandType("[/usr/local/bin/ok]"));
     static final Field<Duration> TTL = Field.in(ALL, "ttl", ValueTypes.duration("1s", "24h"));
@@ -39,6 +38,14 @@ final class ChecksType extends MappingType<CheckSpec> {
         Field.in(ALL, "header", new ServicesType.Metadata());
     static final Field<String> BODY = Field.in(ALL, "body", ValueTypes.text("TEXT"));
     static final Field<Boolean> TLS = Field.in(ALL, "tls", ValueTypes.onOff());
+
+    private static Map<CheckKind, Field<String>> probing() {
+      Map<CheckKind, Field<String>> fields = new TreeMap<>();
+      for (CheckKind kind : CheckKind.PROBING) {
+        fields.put(kind, Field.in(ALL, kind.type(), ValueTypes.text(kind.form())));
+      }
+      return fields;
+    }
   }
 
   ChecksType() {
@@ -52,18 +59,19 @@ final class ChecksType extends MappingType<CheckSpec> {
 
   @Override
   CheckSpec of(Fields fields) {
-    NavigableMap<CheckSpec.Kind, List<String>> targets = new TreeMap<>();
-    fields.get(CheckFields.HTTP).ifPresent(url -> targets.put(CheckSpec.Kind.HTTP, List.of(url)));
-    fields.get(CheckFields.TCP).ifPresent(place -> targets.put(CheckSpec.Kind.TCP, List.of(place)));
-    fields.get(CheckFields.GRPC).ifPresent(call -> targets.put(CheckSpec.Kind.GRPC, List.of(call)));
-    fields.get(CheckFields.RUN).ifPresent(argv -> targets.put(CheckSpec.Kind.RUN, argv));
-    fields.get(CheckFields.TTL).ifPresent(ttl -> targets.put(CheckSpec.Kind.TTL, List.of()));
+    NavigableMap<CheckKind, List<String>> targets = new TreeMap<>();
+    CheckFields.PROBING.forEach(
+        (one, field) -> fields.get(field).ifPresent(place -> targets.put(one, List.of(place))));
+    fields.get(CheckFields.RUN).ifPresent(argv -> targets.put(CheckKind.RUN, argv));
+    fields.get(CheckFields.TTL).ifPresent(ttl -> targets.put(CheckKind.TTL, List.of()));
     if (targets.size() != 1) {
-      throw new IllegalArgumentException("a check has exactly one of http, tcp, grpc, run and ttl");
+      List<String> names = CheckKind.PROBING.stream().map(CheckKind::type).toList();
+      throw new IllegalArgumentException(
+          "a check has exactly one of %s, run and ttl".formatted(String.join(", ", names)));
     }
-    Map.Entry<CheckSpec.Kind, List<String>> target = targets.firstEntry();
-    CheckSpec.Kind kind = target.getKey();
-    Duration timeout = kind == CheckSpec.Kind.RUN ? PROGRAM_TIMEOUT : CheckSpec.DEFAULT_TIMEOUT;
+    Map.Entry<CheckKind, List<String>> target = targets.firstEntry();
+    CheckKind kind = target.getKey();
+    Duration timeout = kind == CheckKind.RUN ? PROGRAM_TIMEOUT : CheckSpec.DEFAULT_TIMEOUT;
     return new CheckSpec(
         "check",
         fields.get(CheckFields.NAME).orElse(""),
@@ -81,13 +89,13 @@ final class ChecksType extends MappingType<CheckSpec> {
         options(fields, kind));
   }
 
-  private static CheckOptions options(Fields fields, CheckSpec.Kind kind) {
+  private static CheckOptions options(Fields fields, CheckKind kind) {
     for (Field<?> field : List.of(CheckFields.METHOD, CheckFields.HEADER, CheckFields.BODY)) {
-      if (kind != CheckSpec.Kind.HTTP && fields.get(field).isPresent()) {
+      if (kind != CheckKind.HTTP && fields.get(field).isPresent()) {
         throw fields.invalid(field, "only an http check has it");
       }
     }
-    if (kind != CheckSpec.Kind.GRPC && fields.get(CheckFields.TLS).isPresent()) {
+    if (kind != CheckKind.GRPC && fields.get(CheckFields.TLS).isPresent()) {
       throw fields.invalid(CheckFields.TLS, "only a grpc check has it; write https:// for http");
     }
     Map<String, List<String>> header = new TreeMap<>();

@@ -1,0 +1,22 @@
+package io.github.serfhandler.health;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import org.jspecify.annotations.Nullable;
+
+/** A tcp check: it passes if a port takes a connection. Immutable. */
+record TcpCheck(InetSocketAddress place) implements Probe {
+  static TcpCheck of(String target, CheckOptions options) {
+    return new TcpCheck(HostPort.parse(target));
+  }
+
+  @Override
+  public Link open(CheckOptions options) throws IOException {
+    return new Connection(new byte[0], /* server= */ null, /* protocol= */ "");
+  }
+
+  @Override
+  public @Nullable Verdict verdict(Link link) {
+    return link.isConnected() ? new Verdict(HealthStatus.PASSING, "connected") : null;
+  }
+}
