@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 public enum CheckKind {
   HTTP("URL", HttpCheck::of),
   TCP("HOST:PORT", TcpCheck::of),
+  UDP("HOST:PORT", UdpCheck::of),
   GRPC("HOST:PORT[/SERVICE]", GrpcCheck::of),
   /** Runs a program: see {@link ProgramCheck}. */
   RUN,

@@ -44,8 +44,7 @@ public final class RegistrationBody {
           "OSService",
           "Ports",
           "Proxy",
-          "TCPUseTLS",
-          "UDP");
+          "TCPUseTLS");
 
   private final Map<String, JsonValue> members = new HashMap<>();
 

@@ -95,8 +95,7 @@ public final class ServiceDefinitions {
           "tls_server_name",
           "tls_skip_verify",
           "token",
-          "ttl",
-          "udp");
+          "ttl");
 
   private final Map<String, LocalService> services = new LinkedHashMap<>();
   private final List<String> problems = new ArrayList<>();

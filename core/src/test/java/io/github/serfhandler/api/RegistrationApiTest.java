@@ -665,7 +665,8 @@ class RegistrationApiTest {
         "service/register | {'Name':'web','Check':{'Args':['rm'],'Interval':'1s'}} | 400 | Args",
         "service/register | {'Name':'web','Check':{'script':'rm','Interval':'1s'}} | 400 | Script",
         "service/register | {'Name':'web','Check':{'GRPC':'a','Interval':'1s'}} | 400 | HOST:PORT",
-        "service/register | {'Name':'web','Check':{'UDP':'a:1','Interval':'1s'}} | 400 | UDP is not",
+        "service/register | {'Name':'web','Check':{'H2PING':'a:1','Interval':'1s'}} | 400 | H2PING is",
+        "service/register | {'Name':'web','Check':{'UDP':'a:1','Interval':'1s'}} | 200 | ",
         "service/register | {'Name':'web','Check':{'GRPC':'a:1','Interval':'1s'}} | 200 | ",
         "service/register | {'Name':'web','Check':{'HTTP':'http://u:p@a/','Interval':'1s'}} | 400"
             + " | send the header Authorization",
@@ -675,7 +676,7 @@ class RegistrationApiTest {
         "service/register | {'Name':'web','Check':{'TTL':'soon'}} | 400 | Invalid TTL",
         "service/register | {'Name':'web','Check':{'TTL':'10ms'}} | 200 | ",
         "service/register | {'Name':'web','Check':{}} | 200 | ",
-        "service/register | {'Name':'web','Checks':[{}]} | 400 | one of HTTP, TCP, GRPC, TTL and",
+        "service/register | {'Name':'web','Checks':[{}]} | 400 | one of HTTP, TCP, UDP, GRPC, TTL and",
         "service/deregister/none | | 404 | Unknown service ID \"none\". Ensure",
         "service/deregister/test2:web:80 | | 404 | Send the request to test2",
         "service/maintenance/none?enable=true | | 404 | Unknown service ID \"none\". Ensure",

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.serfhandler.http.TlsFiles;
 import io.github.serfhandler.testkit.Certificates;
 import io.github.serfhandler.util.WorkerThread;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -238,6 +240,33 @@ class CheckRunnerIT {
       assertThat(run(CheckKind.GRPC, server.place()).output()).startsWith("it works at localhost");
     } finally {
       end.countDown();
+    }
+  }
+
+  @Test
+  void aUdpPortFailsOnlyIfItIsRefused() throws Exception {
+    InetAddress local = InetAddress.getByName("127.0.0.1");
+    try (DatagramSocket server = new DatagramSocket(0, local)) {
+      int port = server.getLocalPort();
+      String place = "127.0.0.1:" + port;
+      for (int length : List.of(0, 1000)) {
+        CompletableFuture<CheckResult> result = start(Duration.ofHours(1), CheckKind.UDP, place);
+        DatagramPacket asked = new DatagramPacket(new byte[10], 10);
+        server.receive(asked);
+        assertThat(asked.getLength()).isEqualTo(1);
+        server.send(new DatagramPacket(new byte[length], length, asked.getSocketAddress()));
+        assertThat(await(result)).isEqualTo(CheckResult.of(HealthStatus.PASSING, "answered"));
+      }
+      assertThat(run(Duration.ofMillis(50), CheckKind.UDP, place))
+          .isEqualTo(CheckResult.of(HealthStatus.PASSING, "no answer, and no refusal"));
+      assertThat(run(CheckKind.UDP, "127.0.0.2:" + port))
+          .isEqualTo(CheckResult.of(HealthStatus.CRITICAL, "port unreachable"));
+      announced = new InetSocketAddress("127.0.0.2", port);
+      assertThat(run(Duration.ofMillis(50), CheckKind.UDP, place).output())
+          .startsWith("it works at localhost alone");
+      announced = new InetSocketAddress(local, port); // It has no TCP there.
+      assertThat(run(Duration.ofMillis(50), CheckKind.UDP, place).status())
+          .isEqualTo(HealthStatus.PASSING);
     }
   }
 

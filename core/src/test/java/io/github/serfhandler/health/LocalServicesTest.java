@@ -519,6 +519,27 @@ class LocalServicesTest {
             });
   }
 
+  /** 4ed53701 would drop the service, and 5235e92d all of them. */
+  @Test
+  void aKindOfCheckThatAVersionDoesNotKnowCostsNoService(@TempDir Path folder) throws Exception {
+    LocalService service =
+        body(
+            """
+            {"Name": "a", "Checks": [{"Interval": "1s", "TCP": "a:1"},
+                                     {"Interval": "1s", "UDP": "a:1"}]}""");
+    open(folder).register(service);
+    assertThat(open(folder).services()).extracting(ServiceState::service).containsExactly(service);
+    Path file = folder.resolve(".serf-handler/registrations.json");
+    JsonObject saved =
+        JsonValue.parse(Files.readString(file)).asArray().elements().get(0).asObject();
+    assertThat(saved.without("NewerChecks").compact()).contains("TCP").doesNotContain("UDP");
+
+    Files.writeString(file, Files.readString(file).replace("UDP", "Future"));
+    assertThat(open(folder).checks())
+        .extracting(state -> state.check().kind())
+        .containsExactly(CheckKind.TCP);
+  }
+
   /** It would reject the whole file. */
   @Test
   void anEarlierVersionFindsNoUrlThatItRejects(@TempDir Path folder) throws Exception {
