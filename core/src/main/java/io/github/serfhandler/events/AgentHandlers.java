@@ -199,7 +199,7 @@ public final class AgentHandlers implements FollowListener, AutoCloseable {
    *     all do
    * @param reasons returns the answer to {@link DownReasons#QUERY}; empty for none
    * @param status returns the answer to the {@link NodeStatus#QUERY} of another node
-   * @param reach returns the answer to a query about the services that this node uses
+   * @param reach returns the answer to a query about what this node sees of others
    */
   public void answerQueries(
       Function<UseQuery, String> pending,
@@ -613,7 +613,7 @@ public final class AgentHandlers implements FollowListener, AutoCloseable {
     }
 
     @Override
-    public byte[] reach(QueryEvent query) {
+    public byte[] others(QueryEvent query) {
       return reached.apply(query);
     }
   }

@@ -12,6 +12,7 @@ import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.fleet.FleetUses;
 import io.github.serfhandler.fleet.NodeStatus;
 import io.github.serfhandler.fleet.ReachQuery;
+import io.github.serfhandler.fleet.SerfOnlyNodes;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.health.DownReasons;
 import io.github.serfhandler.health.UseQuery;
@@ -29,6 +30,7 @@ import java.util.Set;
  *   <li>{@link UseQuery}: does this node still use a service?
  *   <li>{@link NodeStatus}: how is this node?
  *   <li>{@link FleetUses}, {@link ReachQuery}: does this node reach the services that it uses?
+ *   <li>{@link SerfOnlyNodes}: on which other nodes does serf-handler run?
  *   <li>{@link DownReasons}: why are services of this node down?
  *   <li>{@link FailedMembers}: which members has this node lost?
  *   <li>{@link EventStream#END_QUERY} and {@link DirectMessages}: need no answer
@@ -43,6 +45,7 @@ public final class NodeQueries {
           NodeStatus.QUERY,
           FleetUses.QUERY,
           ReachQuery.NAME,
+          SerfOnlyNodes.QUERY,
           DownReasons.QUERY,
           FailedMembers.QUERY,
           EventStream.END_QUERY,
@@ -67,8 +70,8 @@ public final class NodeQueries {
     /** Returns the answer to {@link NodeStatus#QUERY} of a node; empty for none. */
     byte[] status(String asker);
 
-    /** Returns the answer to {@link FleetUses#QUERY} or a {@link ReachQuery}; empty for none. */
-    byte[] reach(QueryEvent query);
+    /** Returns the answer to a query about what this node sees of others; empty for none. */
+    byte[] others(QueryEvent query);
   }
 
   /** Returns whether an event is one of these queries. */
@@ -82,7 +85,7 @@ public final class NodeQueries {
       return switch (query.name()) {
         case UseQuery.NAME -> use(UseQuery.parse(query.payload().bytes()), node);
         case NodeStatus.QUERY -> node.status(query.payload().text());
-        case FleetUses.QUERY, ReachQuery.NAME -> node.reach(query);
+        case FleetUses.QUERY, ReachQuery.NAME, SerfOnlyNodes.QUERY -> node.others(query);
         case DownReasons.QUERY -> node.downReasons();
         case FailedMembers.QUERY -> FailedMembers.of(node.catalog()).payload();
         default -> new byte[0];

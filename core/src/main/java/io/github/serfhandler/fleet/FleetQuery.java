@@ -8,6 +8,7 @@ import io.github.serfhandler.config.ConfigMessage;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -23,7 +24,8 @@ import java.util.function.BiConsumer;
  * <p><b>No answer is no answer.</b> Gossip can lose a question, and a busy machine is slow. So a
  * question lasts as long as the Serf agent itself waits: 3.2 s for up to 9 members, 6.4 s for up to
  * 99, more with the profile {@code wan}. After a part of it, those are asked again who are silent.
- * It ends at once when all expected nodes have answered.
+ * It ends at once when all expected nodes have answered. Only nodes where serf-handler is known to
+ * have never run get less time, see {@link #brieflyFor}.
  *
  * <p>The result names each expected node once: it has answered, it cannot answer yet because it has
  * to finish something, or it is silent. What is dangerous is decided on answers alone:
@@ -39,7 +41,11 @@ public final class FleetQuery {
   /** What Serf allows for an answer by default, with the name of the node. */
   private static final int MAX_ANSWER_BYTES = 1024;
 
+  /** Enough for an answer, unless something is lost or slow. */
+  static final Duration BRIEF = Duration.ofSeconds(1);
+
   private final SerfClient client;
+  private final Set<String> serfOnly;
   private final Set<String> members;
   private final BiConsumer<String, Payload> listener;
 
@@ -64,6 +70,19 @@ public final class FleetQuery {
     public boolean isComplete() {
       return busy.isEmpty() && silent.isEmpty();
     }
+
+    /** Returns these with the answers to the same question a second time. */
+    private Answers then(Answers later) {
+      SortedMap<String, Payload> all = new TreeMap<>(answers);
+      all.putAll(later.answers);
+      SortedMap<String, String> stillBusy = new TreeMap<>(busy);
+      stillBusy.putAll(later.busy);
+      stillBusy.keySet().removeAll(all.keySet());
+      SortedSet<String> stillSilent = new TreeSet<>(silent);
+      stillSilent.removeAll(all.keySet());
+      stillSilent.removeAll(stillBusy.keySet());
+      return new Answers(all, stillBusy, stillSilent);
+    }
   }
 
   /**
@@ -78,9 +97,28 @@ public final class FleetQuery {
   /** The same with somebody who gets each answer when it arrives. */
   public FleetQuery(
       SerfClient client, Collection<String> members, BiConsumer<String, Payload> listener) {
+    this(client, members, listener, Set.of());
+  }
+
+  private FleetQuery(
+      SerfClient client,
+      Collection<String> members,
+      BiConsumer<String, Payload> listener,
+      Set<String> serfOnly) {
     this.client = client;
+    this.serfOnly = Set.copyOf(serfOnly);
     this.members = Set.copyOf(members);
     this.listener = listener;
+  }
+
+  /**
+   * Returns one that waits at most a second for some nodes. They are asked nevertheless: the
+   * earliest versions of serf-handler look like them.
+   *
+   * @param nodes see {@link SerfOnlyNodes}
+   */
+  public FleetQuery brieflyFor(Set<String> nodes) {
+    return new FleetQuery(client, members, listener, nodes);
   }
 
   /**
@@ -104,6 +142,24 @@ public final class FleetQuery {
   }
 
   private Answers ask(
+      QueryRequest.Builder question, Collection<String> expected, Set<String> counted) {
+    Duration limit = question.build().timeout();
+    if (Collections.disjoint(serfOnly, expected)
+        || (!limit.isZero() && limit.compareTo(BRIEF) <= 0)) {
+      return await(question, expected, counted);
+    }
+    Answers first = await(question.timeout(BRIEF), expected, counted);
+    Set<String> open = new HashSet<>(first.silent);
+    open.removeAll(serfOnly);
+    open.addAll(first.busy.keySet());
+    if (open.isEmpty()) {
+      return first;
+    }
+    question.timeout(limit.isZero() ? limit : limit.minus(BRIEF));
+    return first.then(await(question, open, counted));
+  }
+
+  private Answers await(
       QueryRequest.Builder question, Collection<String> expected, Set<String> counted) {
     SortedMap<String, Payload> answers = new TreeMap<>(NaturalOrder.INSTANCE);
     SortedMap<String, String> busy = new TreeMap<>(NaturalOrder.INSTANCE);

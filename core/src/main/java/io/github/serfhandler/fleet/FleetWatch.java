@@ -395,15 +395,22 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   }
 
   /**
-   * Returns the answer to {@link FleetUses#QUERY} or a {@link ReachQuery}.
+   * Returns the answer to {@link FleetUses#QUERY}, a {@link ReachQuery} or {@link
+   * SerfOnlyNodes#QUERY}; empty for none.
    *
    * @throws io.github.serfhandler.json.JsonException if the payload is not valid
    */
-  public byte[] answerAboutUse(QueryEvent query) {
+  public byte[] answerAboutOthers(QueryEvent query) {
     byte[] payload = query.payload().bytes();
-    return query.name().equals(ReachQuery.NAME)
-        ? reach.answer(ReachQuery.parse(payload))
-        : reach.answer(UsesQuery.parse(payload));
+    return switch (query.name()) {
+      case SerfOnlyNodes.QUERY -> handlers();
+      case ReachQuery.NAME -> reach.answer(ReachQuery.parse(payload));
+      default -> reach.answer(UsesQuery.parse(payload));
+    };
+  }
+
+  private synchronized byte[] handlers() {
+    return hasAnswers ? SerfOnlyNodes.answer(snapshot.catalog(), known) : new byte[0];
   }
 
   /** Returns the answer to the {@link NodeStatus#QUERY} of another node. */

@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
@@ -160,8 +161,14 @@ public final class ReasonQueries implements AutoCloseable {
    * @throws SerfException if the agent does not answer
    */
   public static DownReasons ask(SerfClient client, Collection<String> nodes) {
+    return ask(client, nodes, Set.of());
+  }
+
+  /** The same, which waits only a short time for {@link SerfOnlyNodes}. */
+  public static DownReasons ask(SerfClient client, Collection<String> nodes, Set<String> serfOnly) {
     return DownReasons.parse(
         new FleetQuery(client, nodes)
+            .brieflyFor(serfOnly)
             .only(QueryRequest.builder(DownReasons.QUERY), nodes)
             .answers());
   }

@@ -43,11 +43,20 @@ public final class StatusQuery {
   private final Map<String, NodeStatus> answers = new HashMap<>();
 
   /** Creates a query that is not sent yet. */
-  public StatusQuery(SerfClient client, Snapshot snapshot, KnownNodes known) {
+  StatusQuery(SerfClient client, Snapshot snapshot, KnownNodes known) {
+    this(client, snapshot, known, Set.of());
+  }
+
+  /**
+   * The same for a command.
+   *
+   * @param serfOnly see {@link SerfOnlyNodes}
+   */
+  public StatusQuery(SerfClient client, Snapshot snapshot, KnownNodes known, Set<String> serfOnly) {
     // As many as are remembered: the answers of very many nodes would fill the memory.
     Set<String> members = new HashSet<>(known.nodes().keySet());
     members.add(snapshot.self());
-    this.nodes = new FleetQuery(client, members);
+    this.nodes = new FleetQuery(client, members).brieflyFor(serfOnly);
     this.snapshot = snapshot;
     this.known = known;
     this.asked = names(MemberStatus.ALIVE);

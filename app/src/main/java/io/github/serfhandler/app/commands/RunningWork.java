@@ -393,7 +393,7 @@ final class RunningWork implements AutoCloseable {
             }
             return shared.fleet().answer(asker);
           },
-          shared.fleet()::answerAboutUse);
+          shared.fleet()::answerAboutOthers);
     }
     return created;
   }

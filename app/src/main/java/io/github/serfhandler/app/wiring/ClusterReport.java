@@ -23,6 +23,7 @@ import io.github.serfhandler.fleet.FleetUses;
 import io.github.serfhandler.fleet.KnownNodes;
 import io.github.serfhandler.fleet.NodeStatus;
 import io.github.serfhandler.fleet.ReasonQueries;
+import io.github.serfhandler.fleet.SerfOnlyNodes;
 import io.github.serfhandler.fleet.StatusQuery;
 import io.github.serfhandler.fleet.UsesQuery;
 import io.github.serfhandler.health.DownReasons;
@@ -120,8 +121,9 @@ public record ClusterReport(
           isResident
               ? before.next(self, snapshot.catalog(), /* isOtherAgent= */ false, now)
               : before.afterAbsence(self, snapshot.catalog(), now);
-      CompletableFuture<DownReasons> reasons = reasons(client, snapshot);
-      StatusQuery query = new StatusQuery(client, snapshot, known);
+      Set<String> serfOnly = SerfOnlyNodes.find(client, self, members, before);
+      CompletableFuture<DownReasons> reasons = reasons(client, snapshot, serfOnly);
+      StatusQuery query = new StatusQuery(client, snapshot, known, serfOnly);
       FleetStatus status = query.ask(isResident, now);
       FleetUses uses = query.uses(QueryEnd.ANSWERS, proof);
       KnownNodes latest = status.update(known);
@@ -196,7 +198,8 @@ public record ClusterReport(
   }
 
   /** Asks why instances are out of service, while the caller goes on. */
-  private static CompletableFuture<DownReasons> reasons(SerfClient client, Snapshot snapshot) {
+  private static CompletableFuture<DownReasons> reasons(
+      SerfClient client, Snapshot snapshot, Set<String> serfOnly) {
     List<String> down =
         snapshot.catalog().nodes().stream()
             .filter(node -> isAlive(node) && !node.down().isEmpty())
@@ -204,7 +207,7 @@ public record ClusterReport(
             .toList();
     return down.isEmpty()
         ? completedFuture(DownReasons.NONE)
-        : supplyAsync(() -> ReasonQueries.ask(client, down))
+        : supplyAsync(() -> ReasonQueries.ask(client, down, serfOnly))
             .exceptionally(e -> DownReasons.NONE); // The other query says that Serf is away.
   }
 

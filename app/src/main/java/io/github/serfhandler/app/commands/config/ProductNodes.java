@@ -32,6 +32,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.fleet.FleetQuery;
 import io.github.serfhandler.fleet.KnownNodes;
 import io.github.serfhandler.fleet.NodeStatus;
+import io.github.serfhandler.fleet.SerfOnlyNodes;
 import io.github.serfhandler.json.JsonException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,6 +75,9 @@ public final class ProductNodes {
 
   /** See {@link #runsNone}; null before the first question. */
   private @Nullable Set<String> serfOnly;
+
+  /** Those of {@link #serfOnly} that have not answered about their configuration either. */
+  private final Set<String> absent = new HashSet<>();
 
   /** Whether a node knows only the messages and signatures of the first format. */
   private boolean hasFirstFormat;
@@ -236,16 +240,34 @@ public final class ProductNodes {
 
   /**
    * Asks all nodes for their status, until the expected ones have answered or the time is over.
-   * Nodes that have only Serf are not waited for.
+   * Nodes that have only Serf get a second, the first time; they do not count as silent.
    *
    * @param subject the payload of the query, see {@link ConfigStatus}
    * @param timeout 0 for as long as the Serf agent waits
    */
   Answers ask(String subject, Collection<String> expected, Duration timeout) {
-    SortedSet<String> able = names();
-    able.addAll(expected);
-    able.removeIf(this::runsNone);
-    return ask(subject, able.isEmpty() ? expected : able, true, timeout);
+    List<String> able = expected.stream().filter(node -> !absent.contains(node)).toList();
+    Answers answers = ask(subject, able, true, timeout);
+    answers.silent.stream().filter(this::runsNone).forEach(absent::add);
+    SortedSet<String> silent = new TreeSet<>(answers.silent);
+    silent.removeAll(absent);
+    return new Answers(answers.statuses, answers.errors, answers.busy, silent);
+  }
+
+  /**
+   * Asks all nodes for their version of a key, before it is changed. If all nodes of its product
+   * seem to have only Serf, they get the whole time: nobody else can tell the version.
+   */
+  Answers askBeforeChange(Key key) {
+    SortedSet<String> nodes = of(key.product());
+    if (absent.containsAll(nodes) || !serfOnly().containsAll(nodes)) {
+      return ask(key.toString(), nodes, Duration.ZERO);
+    }
+    serfOnly().removeAll(nodes);
+    Answers answers = ask(key.toString(), nodes, Duration.ZERO);
+    serfOnly().addAll(answers.silent);
+    absent.addAll(answers.silent);
+    return answers;
   }
 
   /** Asks only these nodes for their version of a key. */
@@ -321,20 +343,25 @@ public final class ProductNodes {
   }
 
   /**
-   * Returns whether a node has only Serf: the resident agent of this node knows it, and has never
-   * heard a serf-handler there. {@code status} does not miss one there either.
+   * Returns whether a node has only Serf, see {@link SerfOnlyNodes}, and has not answered this
+   * object. {@code status} does not miss a serf-handler there either.
    */
   boolean runsNone(String node) {
+    return serfOnly().contains(node);
+  }
+
+  /** Waits for these nodes as for all others, although they may have only Serf. */
+  void expect(Collection<String> nodes) {
+    serfOnly().removeAll(nodes);
+    absent.removeAll(nodes);
+  }
+
+  private Set<String> serfOnly() {
     if (serfOnly == null) {
-      serfOnly = new HashSet<>();
-      KnownNodes known = ClusterReport.knownNodes(invocation.settings());
-      if (known.self().equals(self())) {
-        KnownNodes now = known.next(self(), catalog, /* isOtherAgent= */ false, 0);
-        serfOnly.addAll(known.nodes().keySet());
-        serfOnly.removeIf(name -> !now.nodes().containsKey(name) || now.hasHandler(name));
-      }
+      KnownNodes saved = ClusterReport.knownNodes(invocation.settings());
+      serfOnly = new HashSet<>(SerfOnlyNodes.find(client, self(), catalog, saved));
     }
-    return serfOnly.contains(node);
+    return serfOnly;
   }
 
   /**
@@ -364,15 +391,20 @@ public final class ProductNodes {
     Set<String> open = new HashSet<>(expected);
     FleetQuery nodes =
         new FleetQuery(
-            client,
-            catalog.nodes().stream().map(Node::name).toList(),
-            (node, answer) -> {
-              open.remove(node);
-              showProgress(expected.size() - open.size(), expected.size());
-            });
+                client,
+                catalog.nodes().stream().map(Node::name).toList(),
+                (node, answer) -> {
+                  open.remove(node);
+                  showProgress(expected.size() - open.size(), expected.size());
+                })
+            .brieflyFor(serfOnly());
     showProgress(0, expected.size());
     try {
-      return isForAll ? nodes.all(question, expected) : nodes.only(question, expected);
+      FleetQuery.Answers found =
+          isForAll ? nodes.all(question, expected) : nodes.only(question, expected);
+      expect(found.answers().keySet());
+      expect(found.busy().keySet());
+      return found;
     } finally {
       showProgress(0, 0);
     }
@@ -453,24 +485,6 @@ public final class ProductNodes {
                 hasFirstFormat && settings.get(SettingsTable.CONFIG_FLEET).isEmpty()
                     ? key.withoutFleet()
                     : identity(answers).map(key::forFleet).orElse(key));
-  }
-
-  /**
-   * Returns the nodes of a product that have an earlier version of this program.
-   *
-   * @param answers about the key; they lack nodes that seem to have only Serf, as the earliest
-   *     versions do, so these are asked now
-   */
-  SortedSet<String> earlier(Key key, Answers answers) {
-    SortedSet<String> nodes = answers.earlier();
-    List<String> others =
-        of(key.product()).stream()
-            .filter(node -> runsNone(node) && !answers.statuses().containsKey(node))
-            .toList();
-    if (!others.isEmpty()) {
-      nodes.addAll(ask(key, others, Duration.ofSeconds(1)).earlier());
-    }
-    return nodes;
   }
 
   /** Returns the message that {@link #send} would send, or throws as that. */

@@ -9,7 +9,6 @@ import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.text.NodeReasons;
 import io.github.serfhandler.app.wiring.Wiring;
@@ -151,7 +150,7 @@ public final class Publication {
   /** The version that an imported content had; null for other contents. */
   private @Nullable Version exported;
 
-  /** The nodes with an earlier version of this program, if that matters. */
+  /** The nodes with an earlier version of this program. */
   private Set<String> earlier = Set.of();
 
   /** Whether the nodes have this content already, so that nothing is sent. */
@@ -358,7 +357,7 @@ public final class Publication {
     }
     Optional<Version> own = local.store().newest(key);
     // All of them: the one that answers last may be the one that wants changes in turns.
-    ProductNodes.Answers answers = fleet.ask(key.toString(), nodes, Duration.ZERO).knowing(own);
+    ProductNodes.Answers answers = fleet.askBeforeChange(key).knowing(own);
     NextVersion next = NextVersion.of(key, own, answers, Wiring.trust(settings), invocation::warn);
     warnOfStore(key, answers);
     if (base.isPresent()) {
@@ -371,11 +370,7 @@ public final class Publication {
     Known known = ask(key);
     ProductNodes.Answers answers = known.answers;
     answering = Set.copyOf(answers.statuses().keySet());
-    boolean signs =
-        settings.get(SettingsTable.SIGNING_KEY_FILE).isPresent(); // In a format that all know.
-    if (signs || invocation.value(DryRun.OPTION) || invocation.given(MESSAGE).isPresent()) {
-      earlier = fleet.earlier(key, answers);
-    }
+    earlier = answers.earlier();
     NextVersion next = known.next;
     Optional<Long> number = invocation.given(VERSION);
     if (content.isEmpty() && number.isEmpty() && next.newest().isEmpty() && !next.isUnknown()) {
@@ -510,7 +505,7 @@ public final class Publication {
       return report(update, "none", 0, 0);
     }
     for (String node : waits ? expected(update.key().product()) : ProductNodes.names()) {
-      results.put(node, Result.NO_ANSWER);
+      results.put(node, fleet.runsNone(node) ? Result.ABSENT : Result.NO_ANSWER);
     }
     if (waits && results.isEmpty()) {
       throw new FailedException(
@@ -628,6 +623,7 @@ public final class Publication {
                 .formatted(SafeText.quote(node)));
       }
     }
+    fleet.expect(nodes);
     SortedSet<String> expected = ProductNodes.names();
     expected.addAll(nodes.isEmpty() ? fleet.of(product) : nodes);
     for (String tag : invocation.given(TAG).orElse(List.of())) {
@@ -648,7 +644,7 @@ public final class Publication {
     FleetQuery.Answers found =
         fleet.query(
             QueryRequest.builder(Publisher.nameOf(update)).payload(payload).timeout(limit(start)),
-            List.copyOf(results.keySet()),
+            results.keySet().stream().filter(node -> !fleet.runsNone(node)).toList(),
             /* isForAll= */ true);
     found
         .answers()
@@ -736,18 +732,8 @@ public final class Publication {
         results.put(node, Result.busy(work));
       } else if (!error.isEmpty()) {
         results.put(node, Result.silent(error));
-      } else if (Result.NO_ANSWER.equals(results.get(node))
-          && !isNamed(node)
-          && fleet.runsNone(node)) {
-        results.put(node, Result.ABSENT);
       }
     }
-  }
-
-  /** Returns whether somebody wants to wait for exactly this node. */
-  private boolean isNamed(String node) {
-    return Stream.of(WAIT_FOR, NODES)
-        .anyMatch(option -> invocation.given(option).orElse(List.of()).contains(node));
   }
 
   private static Result result(Update update, Optional<KeyStatus> key) {

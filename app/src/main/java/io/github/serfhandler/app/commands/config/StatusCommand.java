@@ -301,7 +301,9 @@ final class StatusCommand {
     for (String node : fleet.of(product)) {
       ConfigStatus status = answers.statuses().get(node);
       if (status != null && status.more() && find(product, status).isEmpty()) {
-        return ask(product, fleet.of(product));
+        SortedSet<String> nodes = fleet.of(product);
+        nodes.removeAll(answers.silent()); // They have had their time.
+        return ask(product, nodes);
       }
     }
     return answers;

@@ -425,8 +425,13 @@ class PublishCommandTest {
     for (String node : List.of("node1", "node2")) {
       fleet.holds(node, 12).answer("config_updated", node, "ok");
     }
+    int before = fleet.queries("config_status").size();
     assertThat(publish("--wait", "--timeout=10m").assertDone().out())
         .endsWith("node10   absent    serf-handler has never run there\n");
+    assertThat(fleet.queries("config_status").stream().skip(before))
+        .as("one question and its repetition, neither for as long as Serf waits")
+        .hasSize(2)
+        .noneMatch(query -> Long.valueOf(0).equals(query.field("Timeout")));
     assertThat(Run.of("config", "status", "shop", "db", fleet.option(), conf()).assertDone().out())
         .containsPattern("node10 +- +- +absent +serf-handler has never run there");
     assertThat(publish("--wait", "--wait-for=node10", "--timeout=300ms").status()).isEqualTo(1);

@@ -78,6 +78,17 @@ class StatusCommandTest {
         .isEqualTo(List.of("silent0", "silent1", "silent2"));
   }
 
+  /** Each product that has no room in an answer needs a question of its own. */
+  @Test
+  void waitsOnlyOnceForASilentNode() {
+    ConfigStatus full = new ConfigStatus(List.of(), true, Optional.empty(), Optional.empty());
+    fleet.status("node1", full).status("node2", full);
+    assertThat(status().out()).containsPattern("node10 +shop .* silent");
+    assertThat(fleet.queries("config_status"))
+        .as("all nodes, the silent one again, then blog and shop")
+        .hasSize(4);
+  }
+
   @Test
   void reportsNodesThatDifferOrDoNotAnswer() {
     fleet.products("node2", shop(ONE, 0)).products("node10", shop(ONE, 1));

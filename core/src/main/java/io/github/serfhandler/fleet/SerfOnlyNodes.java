@@ -1,0 +1,119 @@
+package io.github.serfhandler.fleet;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonValue;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * Finds the alive nodes where serf-handler has never run, so that a command does not wait for them.
+ * Stateless.
+ *
+ * <p>Silence does not show it, and neither does a missing tag: older versions, and nodes without
+ * services, have no tag {@link Node#RECORD}. But each resident agent remembers who has ever
+ * answered, see {@link KnownNodes}. A command reads that from the file of its node; without the
+ * file it asks one resident agent. If none tells, all nodes may run serf-handler.
+ */
+public final class SerfOnlyNodes {
+  /**
+   * The name of the query, which has no payload. Its answer is a JSON list of the nodes without the
+   * tag where serf-handler may run.
+   */
+  public static final String QUERY = "node_handlers";
+
+  /** For up to so many members, Serf waits only 3 s: another question would save little. */
+  private static final int SMALL_CLUSTER = 9;
+
+  private static final int MAX_BYTES = 880;
+
+  private SerfOnlyNodes() {}
+
+  /**
+   * Returns their names.
+   *
+   * @param self the name of this node
+   * @param saved what its resident agent has saved; {@link KnownNodes#NONE} if nothing
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not answer
+   */
+  public static Set<String> find(
+      SerfClient client, String self, Catalog members, KnownNodes saved) {
+    if (saved.self().equals(self)) {
+      KnownNodes now = saved.next(self, members, /* isOtherAgent= */ false, 0);
+      Set<String> names = of(members, now);
+      names.retainAll(saved.nodes().keySet());
+      return names;
+    }
+    Set<String> names = withoutTag(members);
+    if (members.nodes().size() <= SMALL_CLUSTER || Set.of(self).containsAll(names)) {
+      return Set.of();
+    }
+    List<String> informant = List.of(informant(self, members));
+    Payload answer =
+        new FleetQuery(client, informant)
+            .only(QueryRequest.builder(QUERY).timeout(FleetQuery.BRIEF), informant)
+            .answers()
+            .get(informant.get(0));
+    if (answer == null) {
+      return Set.of();
+    }
+    try {
+      JsonValue.parseMessage(answer.bytes()).asArray().forEach(name -> names.remove(name.asText()));
+      return names;
+    } catch (JsonException e) {
+      return Set.of(); // Another program answers there.
+    }
+  }
+
+  /** Returns whom to ask: this node answers at once, but only the tag shows that one can. */
+  private static String informant(String self, Catalog members) {
+    List<String> tagged = new ArrayList<>();
+    for (Node node : members.nodes()) {
+      if (node.status() == MemberStatus.ALIVE && hasTag(node)) {
+        tagged.add(node.name());
+      }
+    }
+    return tagged.isEmpty() || tagged.contains(self)
+        ? self
+        : tagged.get(ThreadLocalRandom.current().nextInt(tagged.size()));
+  }
+
+  /** Returns the answer to {@link #QUERY}; empty if it has no room. */
+  static byte[] answer(Catalog members, KnownNodes known) {
+    Set<String> names = withoutTag(members);
+    names.removeAll(of(members, known));
+    byte[] answer = JsonArray.ofTexts(List.copyOf(names)).compact().getBytes(UTF_8);
+    return answer.length <= MAX_BYTES ? answer : new byte[0];
+  }
+
+  private static Set<String> of(Catalog members, KnownNodes known) {
+    Set<String> names = withoutTag(members);
+    names.removeIf(name -> !known.nodes().containsKey(name) || known.hasHandler(name));
+    return names;
+  }
+
+  private static Set<String> withoutTag(Catalog members) {
+    Set<String> names = new HashSet<>();
+    for (Node node : members.nodes()) {
+      if (node.status() == MemberStatus.ALIVE && !hasTag(node)) {
+        names.add(node.name());
+      }
+    }
+    return names;
+  }
+
+  private static boolean hasTag(Node node) {
+    return node.tags().containsKey(Node.RECORD) && !KnownNodes.isRemoved(node);
+  }
+}
