@@ -42,7 +42,7 @@ final class Drains {
   private DrainedServices drained = DrainedServices.NONE;
   private @Nullable DrainedFile file;
   private Instant opened = Instant.MIN;
-  private long changedByOthers;
+  private long commandedAt;
 
   /**
    * Creates it for a node without drained services.
@@ -54,7 +54,7 @@ final class Drains {
     this.clock = clock;
     this.nanoTime = nanoTime;
     this.changed = changed;
-    this.changedByOthers = nanoTime.getAsLong();
+    this.commandedAt = nanoTime.getAsLong();
   }
 
   /**
@@ -178,9 +178,15 @@ final class Drains {
     }
   }
 
-  /** Returns when another process has last drained a service or brought it back. */
-  long changedByOthers() {
-    return changedByOthers;
+  /** A command runs, as it does around the restart of a service: failed checks run at once. */
+  void expectRestarts() {
+    commandedAt = nanoTime.getAsLong();
+    registrations.all().forEach(one -> one.checks.retry(commandedAt));
+  }
+
+  /** Returns when a command has last drained a service or brought it back. */
+  long commandedAt() {
+    return commandedAt;
   }
 
   /**
@@ -195,8 +201,7 @@ final class Drains {
     Optional<DrainedServices> found = file.changed();
     if (found.isPresent()) {
       // Written without a change: undrain, after the restart of a service that was not drained.
-      changedByOthers = nanoTime.getAsLong();
-      registrations.all().forEach(one -> one.checks.retry(changedByOthers));
+      expectRestarts();
       set(found.get());
     }
     return found.isPresent();

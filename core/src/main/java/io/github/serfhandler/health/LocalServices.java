@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -201,9 +202,35 @@ public final class LocalServices {
         registrations, registrations.nodes(), drains, tags, plan.missing(), nanoTime.getAsLong());
   }
 
-  /** Returns when another process has last drained a service or brought it back. */
+  /** Returns whether it keeps this directory and has read the tags, so that it can answer. */
+  public synchronized boolean isCurrentFor(Path confDir) throws IOException {
+    return directory != null && tags.isKnown() && Files.isSameFile(directory, confDir);
+  }
+
+  /**
+   * Returns what the status file would have now.
+   *
+   * @param hasValues whether the reader may see the values in the answers of applications
+   */
+  public String status(boolean hasValues) {
+    return ServiceFiles.status(this, hasValues ? text -> text : CheckSecrets::withoutValues);
+  }
+
+  /** Returns the instances that the tags name. */
+  synchronized List<String> inTags() {
+    return tags.services().stream().map(ServiceRegistration::toString).toList();
+  }
+
+  /** A {@link DrainOrder} has come; another command may have changed the file a moment ago. */
+  synchronized void beginOrder() {
+    boolean unused = drains.refresh();
+    drains.expectRestarts();
+    changed();
+  }
+
+  /** Returns when a command has last drained a service or brought it back. */
   public synchronized long drainedAt() {
-    return drains.changedByOthers();
+    return drains.commandedAt();
   }
 
   /** Sets what the monitor does after each change. It must not wait. */

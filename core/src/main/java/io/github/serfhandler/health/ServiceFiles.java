@@ -72,11 +72,6 @@ final class ServiceFiles {
     return status + " " + id;
   }
 
-  /** Returns the content of the status file that all users can read. */
-  static String status(LocalServices services) {
-    return status(services, CheckSecrets::withoutValues);
-  }
-
   /**
    * Returns the content of a status file, which {@code checks} reads.
    *

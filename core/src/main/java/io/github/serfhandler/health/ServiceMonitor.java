@@ -259,9 +259,9 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
     if (services.checks().stream().allMatch(check -> check.output().equals(check.publicOutput()))) {
       privateFile.remove();
     } else {
-      privateFile.writeUnsynced(ServiceFiles.status(services, text -> text));
+      privateFile.writeUnsynced(services.status(/* hasValues= */ true));
     }
-    statusFile.writeUnsynced(ServiceFiles.status(services));
+    statusFile.writeUnsynced(services.status(/* hasValues= */ false));
     return WorkerThread.NEVER;
   }
 

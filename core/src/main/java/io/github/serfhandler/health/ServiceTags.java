@@ -194,4 +194,9 @@ public record ServiceTags(Map<String, String> all) {
     Member member = new Member("this node", any, 0, tags, MemberStatus.ALIVE);
     return Catalog.of(List.of(member)).nodes().get(0);
   }
+
+  /** Returns whether an instance is what somebody has named, with its port or without. */
+  public static boolean isMeant(String instance, String named) {
+    return instance.equals(named) || withoutPort(instance).equals(named);
+  }
 }

@@ -931,9 +931,9 @@ class LocalServicesTest {
     assertThat(open(folder).isIdle()).isTrue();
     services.configure(List.of(configured(80)));
     Path file = Files.createDirectories(folder.resolve(".serf-handler")).resolve("checks.json");
-    Files.writeString(file, ServiceFiles.status(services));
+    Files.writeString(file, services.status(/* hasValues= */ false));
     assertThat(open(folder).isIdle()).isFalse();
-    Files.writeString(file, ServiceFiles.status(create()));
+    Files.writeString(file, create().status(/* hasValues= */ false));
     assertThat(open(folder).isIdle()).isTrue();
   }
 
@@ -971,7 +971,8 @@ class LocalServicesTest {
     first.start().forEach(check -> first.finish(check, CheckResult.of(CRITICAL, "no")));
     List<Instant> times = first.services().stream().map(ServiceState::since).toList();
     ServiceTags announced = first.plan(EMPTY).tags();
-    Files.writeString(folder.resolve(".serf-handler/checks.json"), ServiceFiles.status(first));
+    Files.writeString(
+        folder.resolve(".serf-handler/checks.json"), first.status(/* hasValues= */ false));
 
     clock.advance(Duration.ofHours(1));
     LocalServices second = open(folder);
@@ -986,7 +987,7 @@ class LocalServicesTest {
     first.register(web(8080, http(1)));
     finish(first, PASSING);
     ServiceTags announced = first.next(EMPTY);
-    String status = ServiceFiles.status(first);
+    String status = first.status(/* hasValues= */ false);
     for (boolean hasRebooted : new boolean[] {false, true}) {
       String saved = hasRebooted ? status.replaceFirst("(\"boot\": \")", "$1other") : status;
       Files.writeString(folder.resolve(".serf-handler/checks.json"), saved);
@@ -1553,7 +1554,9 @@ class LocalServicesTest {
       assertThat(node.report("b", CRITICAL, "")).isTrue();
       assertThat(node.next(tags).all()).containsEntry("down", "shop/web:81");
       assertThat(node.shadowed()).containsExactly("shop/web:80");
-      assertThat(ServiceFiles.status(node)) // The command tags remove may remove the first one.
+      assertThat(
+              node.status(
+                  /* hasValues= */ false)) // The command tags remove may remove the first one.
           .containsSubsequence(
               "web:80\"", "\"source\": \"tags\"", "web:81\"", "\"source\": \"api\"");
       assertThat(node.mayChange("shop/web:80", Owner.ANYBODY)).isFalse();

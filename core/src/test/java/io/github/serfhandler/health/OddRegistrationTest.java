@@ -65,7 +65,7 @@ class OddRegistrationTest {
       assertThat(tags.services("shop/web:80"))
           .singleElement()
           .matches(one -> one.down() == (status == HealthStatus.CRITICAL));
-      JsonValue unused = JsonValue.parse(ServiceFiles.status(services));
+      JsonValue unused = JsonValue.parse(services.status(/* hasValues= */ false));
       clock.advance(Duration.ofSeconds(1));
     }
     services.register(Services.web(81));

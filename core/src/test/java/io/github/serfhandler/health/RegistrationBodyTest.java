@@ -70,6 +70,7 @@ class RegistrationBodyTest {
         "{'service': {'name': 'a'}, 'check': {'name': 'up', 'ttl': '9s'}} | up",
         "{'service': {'name': 'a'}, 'checks': [{'service_id': 'a', 'ttl': '9s'}]} |",
         "{'service': {'name': 'a', 'check': {'ttl': '9s'}}} |",
+        "{'service': {'name': 'a', 'check': {'udp': 'a:1', 'interval': '9s'}}} |",
         "{'check': {'name': 'disk', 'ttl': '9s'}} |",
       })
   void findsChecksThatSeemToBelongToTheServiceBesideThem(String json, @Nullable String name) {

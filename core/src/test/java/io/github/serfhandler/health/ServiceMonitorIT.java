@@ -2,6 +2,7 @@ package io.github.serfhandler.health;
 
 import static io.github.serfhandler.health.Services.web;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,6 +12,7 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.util.WorkerThread;
@@ -86,6 +88,23 @@ class ServiceMonitorIT {
 
   private void awaitTags(Map<String, String> tags) {
     await().untilAsserted(() -> assertThat(tags()).isEqualTo(tags));
+  }
+
+  @Test
+  void warnsOfAHostNameWithoutAnAddressUntilItHasOne() {
+    String json = "{\"Name\": \"db\", \"Port\": 80, \"Address\": \"late.example\"}";
+    services.register(RegistrationBody.of(json.getBytes(UTF_8)).service("", null).unresolved());
+    services.register(web(81));
+    await().untilAsserted(() -> assertThat(tags()).containsEntry("svc", "shop/web:81"));
+    assertThat(monitor.problems())
+        .containsExactly(
+            Problem.warning(
+                    Problem.Kind.SERVICE, "registered, but not announced: shop/db at late.example")
+                .because("its host name cannot be resolved")
+                .fix("add the name to DNS, or register an IP address"));
+    services.move("db", "late.example", null, service -> true);
+    assertThat(monitor.problems()).isEmpty();
+    await().untilAsserted(() -> assertThat(tags().get("svc")).contains("shop/db:80"));
   }
 
   private static CheckSpec check(String id, CheckKind kind, Duration timeout, String target) {

@@ -176,8 +176,8 @@ final class FleetStatusCommand {
   /** Returns what the agent of serf-handler knows, which may have seen more before. */
   private String reason(SerfException e) {
     try {
-      return ChecksCommand.read(
-              invocation.settings().value(SettingsTable.CONF_DIR), ChangeLogger.STATUS_FILE)
+      return new RunningAgent(invocation.settings())
+          .read(ChangeLogger.STATUS_FILE)
           .filter(status -> isResident() && status.required("state").asText().equals("agent-away"))
           .map(status -> status.required("lastError").asText())
           .orElse(String.valueOf(e.getMessage()));

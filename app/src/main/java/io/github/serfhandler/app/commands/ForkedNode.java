@@ -138,7 +138,7 @@ final class ForkedNode implements LocalNode {
   public synchronized Replica replica() {
     Replica known = replica;
     if (known == null) {
-      boolean hasAgent = ChecksCommand.isRunning(confDir());
+      boolean hasAgent = new RunningAgent(settings).isRunning();
       Path commands = confDir().resolve(OwnFile.FOLDER).resolve(ChangeCommands.STATUS_FILE);
       ShownConfiguration files = new ShownConfiguration(hasAgent);
       known = Wiring.forkedReplica(settings, store(), files, !(hasAgent && Files.exists(commands)));

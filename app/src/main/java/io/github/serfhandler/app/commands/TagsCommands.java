@@ -20,7 +20,6 @@ import io.github.serfhandler.health.LocalTags;
 import io.github.serfhandler.health.ServiceTags;
 import io.github.serfhandler.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -82,13 +81,28 @@ final class TagsCommands {
   }
 
   private static int remove(Invocation invocation) throws IOException, InterruptedException {
-    Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
+    RunningAgent agent = new RunningAgent(invocation.settings());
     return change(
         invocation,
         (tags, entry) -> {
-          ChecksCommand.requireRemovable(entry, confDir);
+          requireRemovable(entry, agent);
           return remove(tags, entry);
         });
+  }
+
+  /** Fails if {@code agent} would announce a removed service again. */
+  private static void requireRemovable(String entry, RunningAgent agent) {
+    for (RunningAgent.Service own : agent.announced()) {
+      if (own.is(entry)) {
+        throw new FailedException(
+            "cannot remove %s: it %s"
+                .formatted(
+                    SafeText.escape(own.place()),
+                    own.source().equals("settings")
+                        ? "comes from the settings; remove it there"
+                        : "was registered over the HTTP API; deregister it there"));
+      }
+    }
   }
 
   private static ServiceTags add(ServiceTags tags, String entry) {
@@ -152,9 +166,8 @@ final class TagsCommands {
       invocation.note("This node now belongs to: " + SafeText.escape(products));
     }
     ServiceTags kept = after;
-    Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
-    for (String own : ChecksCommand.sources(confDir).keySet()) {
-      kept = kept.remove(own);
+    for (RunningAgent.Service own : new RunningAgent(invocation.settings()).announced()) {
+      kept = kept.remove(own.place());
     }
     JsonObject.Builder tags = JsonObject.builder();
     kept.with(ServiceTags.SVC, String.join(",", kept.entries(ServiceTags.SVC)))

@@ -51,7 +51,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -65,6 +64,7 @@ final class WhyCommand {
   private final Invocation invocation;
   private final Settings settings;
   private final SerfClient client;
+  private final RunningAgent agent;
   private final Snapshot snapshot;
   private final FileStore store = Wiring.store(notice -> {});
   private final List<FileSpec> files;
@@ -74,6 +74,7 @@ final class WhyCommand {
     this.invocation = invocation;
     this.settings = invocation.settings();
     this.client = client;
+    this.agent = new RunningAgent(settings);
     this.files = new ArrayList<>(FileSetting.specs(settings));
     this.snapshot =
         Wiring.discovery(settings, files, store, invocation.configStore(), warnings::add)
@@ -161,14 +162,12 @@ final class WhyCommand {
       }
     }
     if (found.isEmpty()) {
-      UnaryOperator<String> ownReason =
-          name -> ChecksCommand.reason(name, settings.value(SettingsTable.CONF_DIR));
       return List.of(
           new WhyMissing(
                   snapshot,
                   ClusterReport.knownNodes(settings),
                   nodes -> ReasonQueries.ask(client, nodes),
-                  ownReason)
+                  agent::reason)
               .explain(wanted, node));
     }
     Knowledge known = knowledge(wanted, found);
@@ -193,10 +192,10 @@ final class WhyCommand {
     silent.removeIf(name -> reasons.byNode().containsKey(name) || !known.hasHandler(name));
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     String agentFault =
-        ChecksCommand.isRunning(confDir)
+        agent.isRunning()
             ? ""
             : "no serf-handler agent runs with the directory " + confDir.toAbsolutePath();
-    Map<String, String> problems = agentFault.isEmpty() ? WhyFile.problems(confDir) : Map.of();
+    Map<String, String> problems = agentFault.isEmpty() ? WhyFile.problems(agent) : Map.of();
     List<WhyFile> shown = new ArrayList<>();
     if (snapshot.subscription().sees(service.product(), service.service())) {
       for (FileSpec file : files) {

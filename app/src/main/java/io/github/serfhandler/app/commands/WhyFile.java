@@ -18,7 +18,6 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.util.Addresses;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -133,10 +132,10 @@ record WhyFile(
    * Returns what the resident agent says about files that it cannot update, or whose programs do
    * not reload, by their absolute paths.
    */
-  static Map<String, String> problems(Path confDir) {
+  static Map<String, String> problems(RunningAgent agent) {
     Map<String, String> problems = new HashMap<>();
     try {
-      Optional<JsonValue> status = ChecksCommand.read(confDir, ManagedFiles.STATUS_FILE);
+      Optional<JsonValue> status = agent.read(ManagedFiles.STATUS_FILE);
       for (JsonValue group :
           status.flatMap(json -> json.member("groups")).orElse(JsonArray.EMPTY).asArray()) {
         String program = group.required("problem").asText();

@@ -143,6 +143,9 @@ final class ApiService implements PortService {
     settings
         .get(SettingsTable.API_SOCKET)
         .ifPresent(path -> server.socket(path, settings.value(SettingsTable.API_ALLOW)));
+    if (server.hasSocket()) {
+      CommandRoutes.add(server, services);
+    }
     MonitoringRoutes.add(server, metrics);
     api.addTo(server);
     fleet.addTo(server);

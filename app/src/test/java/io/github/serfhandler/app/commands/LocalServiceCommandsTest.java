@@ -4,18 +4,34 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.app.wiring.CommandRoutes;
+import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.health.DrainOrder;
+import io.github.serfhandler.health.LocalServices;
+import io.github.serfhandler.health.RegistrationBody;
+import io.github.serfhandler.health.ServiceTags;
+import io.github.serfhandler.http.HttpServer;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.Records;
+import io.github.serfhandler.util.TimedExchange;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -122,6 +138,106 @@ class LocalServiceCommandsTest {
       assertThat(checks().err()).contains("this node checks no services");
       assertThat(run("drain").err()).isEqualTo("shop/web:80 drained\n");
       assertThat(run("undrain").err()).isEqualTo("shop/web:80 undrained\n");
+    }
+  }
+
+  /** Returns the services of an agent with one that has registered under a name with a space. */
+  private LocalServices registered(Path directory) {
+    LocalServices services = new LocalServices(Clock.systemUTC());
+    services.open(Wiring.store(notice -> {}), directory);
+    services.adopt(new ServiceTags(Map.of("products", "shop")));
+    services.register(
+        RegistrationBody.of("{\"Name\": \"My App\", \"Port\": 81}".getBytes(UTF_8))
+            .service("", null));
+    return services;
+  }
+
+  private HttpServer socket(LocalServices services) throws IOException {
+    HttpServer server =
+        new HttpServer(
+            new HttpServer.Options(new InetSocketAddress("127.0.0.1", 0), Optional.of("t"), 1000),
+            System.getLogger("test"));
+    CommandRoutes.add(server.socket(conf.resolve("api.sock"), List.of()), services);
+    server.openSocket();
+    Files.writeString(conf.resolve("socket.yml"), "api.socket: " + conf.resolve("api.sock"));
+    return server;
+  }
+
+  private Run withSocket(String... words) {
+    List<String> all = new ArrayList<>(List.of(words));
+    all.addAll(List.of("--conf-dir=" + conf, "--config=" + conf.resolve("socket.yml")));
+    if (words.length > 1) {
+      all.add("--rpc-addr=" + agent.rpcAddr());
+    }
+    return Run.of(all.toArray(String[]::new));
+  }
+
+  @Test
+  void drainTakesTheNameThatAServiceHasRegistered() {
+    agent.members(FakeMember.named("fake").withTag("products", "shop"));
+    String place = registered(conf).services().get(0).service().toString();
+    assertThat(place).doesNotContain(" ");
+    for (String name : List.of("My App", "shop/My App")) {
+      for (String command : List.of("drain", "undrain")) {
+        assertThat(
+                Run.of(command, name, "--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr()).err())
+            .startsWith(place + " " + command + "ed\n");
+      }
+    }
+  }
+
+  /** Nobody writes a status file here, and nobody reads that of the drains again. */
+  @Test
+  void askTheAgentAtItsSocket() throws Exception {
+    LocalServices services = registered(conf);
+    String place = services.services().get(0).service().toString();
+    try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false);
+        HttpServer server = socket(services)) {
+      assertThat(lock).isNotNull();
+      long before = services.drainedAt();
+      assertThat(withSocket("drain", "My App").err()).isEqualTo(place + " drained\n");
+      assertThat(services.services().get(0).drained()).isTrue();
+      assertThat(services.drainedAt()).isNotEqualTo(before);
+      assertThat(conf.resolve(".serf-handler/drained.json")).content().contains("shop/");
+      assertThat(withSocket("checks").out()).containsPattern(place + " +drained ");
+      assertThat(withSocket("undrain", "My App").err()).isEqualTo(place + " undrained\n");
+      assertThat(services.services().get(0).drained()).isFalse();
+      // The agent has not seen this one yet.
+      assertThat(withSocket("drain", "shop/web").err()).isEqualTo("shop/web:80 drained\n");
+      withSocket("drain", "shop/db").assertFailed(1, "this node has no service \"shop/db\"");
+
+      server.start();
+      assertThat(drain(UnixDomainSocketAddress.of(conf.resolve("api.sock")), /* until= */ 1))
+          .as("after the command has given up")
+          .contains(" 409 ");
+      assertThat(drain(server.address(), Long.MAX_VALUE)).as("with the token").contains(" 403 ");
+      assertThat(services.isNodeDrained()).isFalse();
+    }
+  }
+
+  private String drain(SocketAddress server, long until) throws Exception {
+    String body =
+        new DrainOrder(null, /* inUse= */ false, "", /* mustExist= */ false)
+            .json()
+            .with(CommandRoutes.CONF_DIR, JsonValue.of(conf.toString()))
+            .with(CommandRoutes.UNTIL, JsonValue.of(until))
+            .compact();
+    String request =
+        "PUT %s?token=t HTTP/1.0\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s"
+            .formatted(CommandRoutes.DRAIN, body.length(), body);
+    return new String(
+        TimedExchange.run(server, request.getBytes(UTF_8), 1000, Duration.ofMinutes(5)), UTF_8);
+  }
+
+  @Test
+  void useTheFilesIfTheSocketIsThatOfAnotherAgent(@TempDir Path other) throws Exception {
+    LocalServices services = registered(other);
+    try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false);
+        HttpServer server = socket(services)) {
+      assertThat(lock).isNotNull();
+      assertThat(withSocket("drain", "--timeout=1s").err()).isEqualTo("shop/web:80 drained\n");
+      assertThat(server.requests()).isEqualTo(1);
+      assertThat(services.isNodeDrained()).isFalse();
     }
   }
 
@@ -234,7 +350,7 @@ class LocalServiceCommandsTest {
         int port = server.getLocalPort();
         Instance instance =
             new Instance("web1", node, port, new ServiceRegistration("shop", "web", port));
-        assertThat(DrainCommands.listensOnLoopbackAlone(instance))
+        assertThat(DrainWait.listensOnLoopbackAlone(instance))
             .as(bound)
             .isEqualTo(bound.equals("127.0.0.1"));
       }

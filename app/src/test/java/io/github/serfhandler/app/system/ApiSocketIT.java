@@ -84,6 +84,7 @@ class ApiSocketIT {
     assertThat(first.status()).isEqualTo(128 + 9);
     PackagedProgram next = start(nodes.get(0)); // In place of the old socket.
     assertThat(put(STRANGER, "agent/service/deregister/web", "")).contains("403");
+    assertThat(put(WEB, "../command/drain", "{}")).contains("403");
     assertThat(put(WEB, "agent/service/deregister/web", "")).contains("200");
     other.awaitNodes("shop", "web");
     assertThat(next.terminate()).isZero();

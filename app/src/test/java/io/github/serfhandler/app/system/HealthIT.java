@@ -168,8 +168,9 @@ class HealthIT {
             services:
               - {name: web, port: %1$d, checks: [{tcp: "127.0.0.1:%1$d", interval: 1s, timeout: 30s}]}
               - {name: jobs, port: 9}
+            api.socket: %2$s
             """
-                .formatted(port));
+                .formatted(port, temp.resolve("api.sock")));
     other.awaitNodes("shop", "jobs", "a1");
     assertThat(run("drain", "jobs").status()).isZero();
     other.awaitNodes("shop", "jobs");

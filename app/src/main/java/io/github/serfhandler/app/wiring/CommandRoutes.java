@@ -1,0 +1,73 @@
+package io.github.serfhandler.app.wiring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.health.DrainOrder;
+import io.github.serfhandler.health.LocalServices;
+import io.github.serfhandler.http.HttpException;
+import io.github.serfhandler.http.HttpServer;
+import io.github.serfhandler.http.RequestHandler;
+import io.github.serfhandler.http.ServerResponse;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonValue;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Function;
+
+/**
+ * What {@code agent} answers the commands of its machine at {@code api.socket}. Stateless.
+ *
+ * <p>Only root and the user of the service get an answer, who may read and change the files anyway.
+ * After any other status than 200, a command uses the files, as it does with an earlier version. So
+ * these routes are no promised interface; to change one, give it another path.
+ */
+public final class CommandRoutes {
+  /** Returns what the status file of the services would have now. */
+  public static final String SERVICES = "/command/services";
+
+  /** Carries out a {@link DrainOrder}. */
+  public static final String DRAIN = "/command/drain";
+
+  /** The member of each request with the directory that the command means. */
+  public static final String CONF_DIR = "confDir";
+
+  /**
+   * The member with the time at which the command gives up, in milliseconds since 1970. An agent
+   * that was stopped meanwhile must not drain what a later command has brought back.
+   */
+  public static final String UNTIL = "until";
+
+  private CommandRoutes() {}
+
+  /** Adds the routes to a server that has a socket. */
+  public static void add(HttpServer server, LocalServices services) {
+    server.route("PUT", SERVICES, answer(services, json -> services.status(/* hasValues= */ true)));
+    server.route(
+        "PUT",
+        DRAIN,
+        answer(services, json -> DrainOrder.of(json).applyTo(services).json().compact()));
+  }
+
+  private static RequestHandler answer(LocalServices services, Function<JsonValue, String> work) {
+    return request -> {
+      if (!request.sender().trusted() || request.sender().user().isEmpty()) {
+        throw new HttpException(403, "this is for root and the user of the service at api.socket");
+      }
+      try {
+        JsonValue json = JsonValue.parse(request.body());
+        synchronized (services) {
+          if (!services.isCurrentFor(Path.of(json.required(CONF_DIR).asText()))
+              || System.currentTimeMillis() > json.required(UNTIL).asLong()) {
+            throw new HttpException(409, "too early, too late, or for another directory");
+          }
+          return ServerResponse.of("application/json", work.apply(json).getBytes(UTF_8)).now();
+        }
+      } catch (IllegalArgumentException | JsonException | IOException e) {
+        throw new HttpException(400, String.valueOf(e.getMessage()));
+      } catch (StoreException e) {
+        throw new HttpException(500, String.valueOf(e.getMessage()));
+      }
+    };
+  }
+}
