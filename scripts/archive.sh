@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2034,SC2154,SC3013
 # Sourced by ./serf-handler and scripts/make-archive: finds the archive of loaded classes, which halves the
-# start time (docs/adr/0009-start-up.md). Starts no processes, because every start runs it.
+# start time (docs/adr/0009-start-up.md). Starts no processes, except for an agent: every start runs it.
 # Needs $target, $java_build and $java_version.
 #
 # An archive is valid for one build of Java and for the jars that it was made from. JDK 25.0.3 does not
@@ -22,13 +22,31 @@ archive_fits() {
   done
 }
 
-# Sets archive_name to the file for a command. There are two, because a larger archive makes the start of
-# event slower.
+# Sets archive_name to the file for a command line. There are three, because a larger archive makes the start
+# of event slower, and all of it is in the memory of an agent.
 archive_for() {
-  case $1 in
-    agent | watch | etcd) archive_name=classes-agent ;;
+  case ${1:-} in
+    agent | watch) if may_listen "$@"; then archive_name=classes-ports; else archive_name=classes-agent; fi ;;
+    etcd) archive_name=classes-agent ;;
     *) archive_name=classes ;;
   esac
+}
+
+# Succeeds if flags, variables or settings seem to open a port or socket. A wrong guess only costs memory.
+may_listen() {
+  settings=${SERF_HANDLER_CONFIG:-/etc/serf-handler/serf-handler.yml} before=''
+  for word; do
+    case $before:$word in
+      --config:*) settings=$word ;;
+      *:--config=*) settings=${word#*=} ;;
+      *:--dev | *:--*-listen* | *:--api-socket*) return 0 ;;
+    esac
+    before=$word
+  done
+  [ -z "${SERF_HANDLER_API_LISTEN:-}${SERF_HANDLER_API_SOCKET:-}${SERF_HANDLER_DNS_LISTEN:-}${SERF_HANDLER_PEER_LISTEN:-}" ] ||
+    return 0
+  # Not a pipe: Java has to read it.
+  [ -f "$settings" ] && grep -qsE '^[^#]*(listen|socket)' -- "$settings"
 }
 
 # Sets archive_flag to the JVM's option for archive_name.

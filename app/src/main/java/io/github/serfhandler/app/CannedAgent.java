@@ -2,6 +2,7 @@ package io.github.serfhandler.app;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -21,6 +22,8 @@ import java.util.Map;
 final class CannedAgent extends Thread {
   private final ServerSocket listener = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
 
+  private final AtomicInteger readsLeft = new AtomicInteger(Integer.MAX_VALUE);
+
   /** Listens on a free port of the loopback interface. */
   CannedAgent() throws IOException {
     setDaemon(true);
@@ -29,6 +32,11 @@ final class CannedAgent extends Thread {
   /** Returns {@code HOST:PORT}. */
   String address() {
     return "127.0.0.1:" + listener.getLocalPort();
+  }
+
+  /** Ends this process, as a signal does, when the members have been read so many more times. */
+  void exitAfter(int reads) {
+    readsLeft.set(reads);
   }
 
   @Override
@@ -70,6 +78,9 @@ final class CannedAgent extends Thread {
   private String reply(String request, int sequence) {
     String head = packed(Map.of("Error", "", "Seq", sequence));
     if (request.contains("members")) {
+      if (readsLeft.decrementAndGet() == 0) {
+        new Thread(() -> System.exit(0)).start(); // This one still has to answer.
+      }
       return head + packed(Map.of("Members", List.of(member(0), member(1), member(2))));
     }
     if (request.contains("query")) {

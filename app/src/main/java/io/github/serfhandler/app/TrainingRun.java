@@ -16,9 +16,15 @@ import java.util.List;
  * 1 if a command fails.
  */
 final class TrainingRun {
+  /** By then the agent has written its files, and has looked again. */
+  private static final int MEMBER_READS = 8;
+
   private TrainingRun() {}
 
-  /** Runs {@code event}, with {@code members}, or {@code agent}, with {@code etcd}. */
+  /**
+   * Runs {@code event}, with {@code members}; {@code agent}, with {@code etcd}; or for {@code
+   * ports} an agent with API and DNS.
+   */
   public static void main(String[] args) throws IOException {
     String command = args[0];
     CannedAgent agent = new CannedAgent();
@@ -43,7 +49,7 @@ final class TrainingRun {
         status |= run("members");
         status |= run(command, rpcAddr, confDir, "--products=product1");
         status |= run(command);
-      } else {
+      } else if (command.equals("agent")) {
         status |= run("etcd", rpcAddr, confDir);
         status |= run("etcd");
       }
@@ -51,15 +57,20 @@ final class TrainingRun {
     if (status != 0) {
       Runtime.getRuntime().halt(status);
     }
-    if (command.equals("agent")) {
-      int api = freePort();
+    if (!command.equals("event")) {
       // The services are made up: no connections to their ports.
-      String ports = "api.listen: 127.0.0.1:%d%ndns.listen: 127.0.0.1:%d%nuses: []%n";
+      Files.writeString(settings, "uses: []\n", StandardOpenOption.APPEND);
+    }
+    if (command.equals("agent")) {
+      agent.exitAfter(MEMBER_READS);
+    } else if (command.equals("ports")) {
+      int api = freePort();
+      String ports = "api.listen: 127.0.0.1:%d%ndns.listen: 127.0.0.1:%d%n";
       Files.writeString(settings, ports.formatted(api, freePort()), StandardOpenOption.APPEND);
       new CannedClient(api).start();
     }
     // As every start begins and ends; it does not return.
-    Main.main(new String[] {command});
+    Main.main(new String[] {command.equals("event") ? command : "agent"});
   }
 
   private static int freePort() throws IOException {

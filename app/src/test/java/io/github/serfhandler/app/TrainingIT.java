@@ -38,7 +38,7 @@ class TrainingIT {
 
   @TempDir Path folder;
 
-  /** By command; a training run starts Java twice. */
+  /** By command; a training run starts Java three times. */
   private static final Map<String, Set<String>> TRAINED = new HashMap<>();
 
   @Test
@@ -119,7 +119,8 @@ class TrainingIT {
 
   @Test
   void includesTheClassesOfApiAndDns() throws IOException {
-    Set<String> trained = training("agent");
+    Set<String> trained = training("ports");
+    assertThat(training("agent")).noneMatch(name -> name.startsWith("org.eclipse.jetty."));
     int port = FreePort.find();
     PackagedProgram agent =
         programs.start(
@@ -175,7 +176,7 @@ class TrainingIT {
       List<String> arguments = List.of(script, target.toString(), folder.toString(), "17", "test");
       PackagedProgram program = programs.run(child -> child.command(arguments));
       assertThat(program.status()).as(program.err()).isZero();
-      for (String one : List.of("event", "agent")) {
+      for (String one : List.of("event", "agent", "ports")) {
         assertThat(folder.resolve(one + ".status")).hasContent("0");
         TRAINED.put(one, classes(one));
       }
