@@ -1,5 +1,6 @@
 package io.github.serfhandler.files;
 
+import org.jspecify.annotations.Nullable;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -39,6 +40,7 @@ public final class OwnFile {
   private boolean isSynced = true;
 
   private boolean isFailing;
+  private @Nullable JsonObject lastStatus;
 
   /** Creates it without reading or writing the file. */
   public OwnFile(FileStore store, Path confDir, String name, Logger log) {
@@ -72,6 +74,11 @@ public final class OwnFile {
 
   /** Writes a status, to which it adds the id of this process. Does not wait for the disk. */
   public void writeStatus(JsonObject.Builder status) {
+    JsonObject now = status.build();
+    if (now.equals(lastStatus) && !isFailing && file.toFile().exists()) {
+      return; // An idle agent comes here every second.
+    }
+    lastStatus = now;
     writeUnsynced(status.put("pid", ProcessHandle.current().pid()).build().indented() + "\n");
   }
 
