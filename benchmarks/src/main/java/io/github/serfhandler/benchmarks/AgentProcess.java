@@ -41,7 +41,7 @@ final class AgentProcess {
         }
         double share = (agent.cpuSeconds() - before) / seconds * 100;
         String of = ", " + number(size) + " members";
-        report.add("resident memory, idle" + of, "MiB", Figures.of(memory), size == 100 ? 64 : 128);
+        report.add("resident memory, idle" + of, "MiB", Figures.of(memory), size == 100 ? 56 : 128);
         report.add(
             "processor time, idle" + of, "%", new Figures(share), size == 100 ? 0.4 : Double.NaN);
       }

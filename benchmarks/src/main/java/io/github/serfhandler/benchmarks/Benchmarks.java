@@ -55,7 +55,11 @@ public final class Benchmarks {
     if (!quick) {
       all.put(
           "rollout",
-          (folder, report) -> new RolloutTime(folder, report, 3, report.rounds(1, 3), 60).run());
+          (folder, report) -> {
+            new RolloutTime(folder, report, 3, report.rounds(1, 3), 60).run();
+            new RolloutTime(folder, report, 20, 1, Double.NaN).run();
+            new RolloutTime(folder, report, 40, 1, Double.NaN).run();
+          });
       all.put("api", (folder, report) -> new ApiFigures(folder, report).run());
       all.put("scale", (folder, report) -> new Fleetwide(folder, report, 50, 5).run());
       all.put("config", (folder, report) -> new ConfigFigures(folder, report).run());

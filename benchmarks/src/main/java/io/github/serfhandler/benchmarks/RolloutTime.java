@@ -34,7 +34,7 @@ final class RolloutTime {
    * @param limit the goal in seconds
    */
   RolloutTime(Path folder, Report report, int nodes, int rounds, double limit) {
-    this.folder = folder;
+    this.folder = folder.resolve(String.valueOf(nodes));
     this.report = report;
     this.nodes = nodes;
     this.rounds = rounds;
@@ -42,6 +42,7 @@ final class RolloutTime {
   }
 
   void run() throws IOException, InterruptedException {
+    Files.createDirectories(folder);
     List<MeasuredProcess> programs = new ArrayList<>();
     try (SerfCluster cluster = SerfCluster.create()) {
       List<SerfNode> all =
