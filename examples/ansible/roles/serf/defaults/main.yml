@@ -4,7 +4,7 @@ serf_encrypt_key: ""
 # The address where Serf listens, reachable for the others. Not a name: on Debian, the own one means 127.0.1.1.
 serf_bind: "{{ ansible_host if ansible_host in ansible_facts.all_ipv4_addresses | default([ansible_host]) else ansible_facts.default_ipv4.address | default(ansible_host) }}"
 
-# What the machine runs and sees: docs/reference/tags.md
+# Which products the machine sees: docs/reference/tags.md
 serf_tags: {}
 
 # Whom a machine joins: five others. With the own address, one that boots before its network would stay alone.

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Runs a script for the events that match its filter. Called by one thread at a time.
  *
  * <p>The script gets the arguments, environment and standard input that Serf gives it ({@code
- * invoke.go}, 0.9.4); {@code docs/reference/scripts.md} lists them. If it exits with status 0, its
+ * invoke.go}, 0.9.4); {@code docs/reference/handlers.md} lists them. If it exits with status 0, its
  * output is the answer to a query. Another status is a {@link HandlerException}.
  *
  * <p>An interrupt ends the script within {@link ProgramRunner#END}.

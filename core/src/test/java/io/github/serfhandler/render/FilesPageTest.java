@@ -46,7 +46,7 @@ class FilesPageTest {
 
   private static String example(String fileName) throws IOException {
     String page = Files.readString(PAGE);
-    String section = page.substring(page.indexOf("\n## " + fileName + "\n"));
+    String section = page.substring(page.indexOf("\n### " + fileName + "\n"));
     int begin = section.indexOf('\n', section.indexOf("\n```") + 1) + 1;
     return section.substring(begin, section.indexOf("```\n", begin));
   }

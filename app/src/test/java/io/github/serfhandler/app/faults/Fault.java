@@ -20,6 +20,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @ExtendWith(Trials.class)
 @interface Fault {
-  /** The name of the fault in docs/reliability.md. */
+  /** The name of the fault in docs/reliability.csv. */
   String value();
 }

@@ -7,54 +7,42 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that docs/reliability.md names each fault exactly once, below the class of its test. */
+/** Checks that docs/reliability.md says what each class of fault tests shows. */
 class ReliabilityPageTest {
   private static final Path PAGE = Path.of("..", "docs", "reliability.md");
 
-  private static final Pattern TEST = Pattern.compile("`(\\w+IT)`\\)");
-
-  /** {@code - fault} or {@code - fault: expected result}. */
-  private static final Pattern FAULT = Pattern.compile("- ([^*:][^:]*)(:.*)?");
+  private static final Pattern TEST = Pattern.compile("`(\\w+IT)`");
 
   @Test
-  void namesEachFaultBelowItsTest() throws Exception {
-    List<String> named = new ArrayList<>();
-    String test = "";
-    for (String line : Files.readAllLines(PAGE)) {
-      Matcher group = TEST.matcher(line);
-      test = group.find() ? group.group(1) : test;
-      Matcher fault = FAULT.matcher(line);
-      if (fault.matches()) {
-        named.add(test + ": " + fault.group(1));
-      }
-    }
-    assertThat(faults()).hasSizeGreaterThan(10);
-    assertThat(named).containsExactlyInAnyOrderElementsOf(faults());
+  void namesEachTestOnce() throws Exception {
+    assertThat(tests()).hasSizeGreaterThan(10);
+    assertThat(TEST.matcher(Files.readString(PAGE)).results().map(name -> name.group(1)))
+        .containsExactlyInAnyOrderElementsOf(tests());
   }
 
-  /** Returns all faults, each after the class of its test. */
-  private static List<String> faults() throws Exception {
+  /** Returns the classes that cause faults. */
+  private static Set<String> tests() throws Exception {
     Path folder = Path.of(Fault.class.getResource("Fault.class").toURI()).getParent();
     List<Path> files = new ArrayList<>();
     try (Stream<Path> all = Files.list(folder)) {
       all.filter(file -> file.toString().endsWith("IT.class")).forEach(files::add);
     }
-    List<String> faults = new ArrayList<>();
+    Set<String> tests = new TreeSet<>();
     for (Path file : files) {
       String name = file.getFileName().toString().replace(".class", "");
       Class<?> suite = Class.forName(Fault.class.getPackageName() + "." + name);
       for (Method method : suite.getDeclaredMethods()) {
-        Fault fault = method.getAnnotation(Fault.class);
-        if (fault != null) {
-          faults.add(name + ": " + fault.value());
+        if (method.isAnnotationPresent(Fault.class)) {
+          tests.add(name);
         }
       }
     }
-    return faults;
+    return tests;
   }
 }

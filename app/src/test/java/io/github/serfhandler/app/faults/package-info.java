@@ -1,6 +1,6 @@
 /**
  * Tests that cause faults in real processes and check the result. {@code ./faults} runs them in
- * full, {@code ./test} in short. docs/reliability.md has a row for each fault.
+ * full, {@code ./test} in short. docs/reliability.csv has a row for each fault.
  */
 @NullMarked
 package io.github.serfhandler.app.faults;

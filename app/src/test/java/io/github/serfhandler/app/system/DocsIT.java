@@ -44,8 +44,6 @@ class DocsIT {
           "sudo ", "changes the machine",
           "apt-get ", "changes the machine",
           "apt ", "changes the machine",
-          "wget ", "scripts/check-release does it",
-          "echo 'deb ", "scripts/check-release does it",
           "./package", "scripts/check-units does it",
           "benchmarks/", "takes minutes and judges nothing",
           "mvn ", "builds what is being tested");

@@ -24,11 +24,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Restarts the instances of a service one after the other behind a real HAProxy, as {@code
- * docs/how-to/deploy-without-downtime.md} says, while clients send requests all the time.
+ * docs/how-to/a-whole-example.md} says, while clients send requests all the time.
  */
 @Timeout(600)
 class RollingRestartIT {
-  private static final Path PAGE = Path.of("../docs/how-to/deploy-without-downtime.md");
+  private static final Path PAGE = Path.of("../docs/how-to/a-whole-example.md");
 
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
   @RegisterExtension final Programs programs = new Programs();
@@ -65,11 +65,19 @@ class RollingRestartIT {
     assertThat(program.status()).as(program.toString()).isZero();
   }
 
+  /** Returns settings of the page, without what belongs to the machine: ports, /etc and systemd. */
+  private String settings(int number) throws IOException {
+    return MarkdownBlocks.of(Files.readString(PAGE), "yaml")
+        .get(number)
+        .replaceAll("(?m)^(api|dns)[.].*\n", "")
+        .replace("/etc/", folder + "/")
+        .replaceAll("reload: .*", "reload: [\"true\"]");
+  }
+
   /** Runs serf-handler on a node, as the page says. The others only have a Serf agent. */
   private void announceWithCheck(SerfNode node, WebApp app) throws IOException {
     String services =
-        MarkdownBlocks.of(Files.readString(PAGE), "yaml")
-            .get(0)
+        settings(0)
             .replace("8080", String.valueOf(app.port()))
             .replace("127.0.0.1", node.host())
             .replace("interval: 2s", "interval: 2s, timeout: 30s");
@@ -87,7 +95,11 @@ class RollingRestartIT {
   void losesNoRequest() throws Exception {
     List<SerfNode> nodes =
         serf.startJoined(
-            List.of(node("lb").withTag("products", "shop"), node("n1"), node("n2"), node("n3")));
+            List.of(
+                node("lb").withTag("products", "shop"),
+                node("n1").withTag("products", "shop"),
+                node("n2"),
+                node("n3")));
     SerfNode lb = nodes.get(0);
     for (SerfNode node : nodes.subList(1, 4)) {
       WebApp app = WebApp.start(node.host());
@@ -97,37 +109,35 @@ class RollingRestartIT {
       }
     }
     announceWithCheck(nodes.get(1), apps.get(0));
+    // HAProxy loads the files of a folder in the order of their names.
+    Path etc = Files.createDirectory(folder.resolve("haproxy"));
+    Files.writeString(
+        etc.resolve("haproxy.cfg"),
+        MarkdownBlocks.of(Files.readString(PAGE), "haproxy")
+            .get(0)
+            .replaceAll("(?m)^ +(user|group) haproxy\n", ""));
     Path settings =
         Files.writeString(
             folder.resolve("settings.yml"),
-            """
-            files:
-              defaults: off
-              render:
-                - format: haproxy
-                  product: shop
-                  path: FOLDER/haproxy.cfg
-                  protocol: http
-                  bind: web=127.0.0.1:PORT
-                  socket: FOLDER/s
-                  check: [/usr/sbin/haproxy, -c, -f, "{}"]
-                  reload: ["true"]
-            """
-                .replace("FOLDER", folder.toString())
-                .replace("PORT", String.valueOf(port)));
+            settings(1)
+                .replace("*:80", "127.0.0.1:" + port)
+                .replace("/run/haproxy/serf-handler.sock", folder.resolve("s").toString())
+                .replace("check: [haproxy", "check: [/usr/sbin/haproxy"));
     PackagedProgram agent =
         programs.start(
             "agent",
             "--rpc-addr=" + lb.rpcAddr(),
             "--conf-dir=" + folder.resolve("lb"),
             "--config=" + settings);
-    Path file = folder.resolve("haproxy.cfg");
+    Path file = etc.resolve("serf.cfg");
     Waiting.until(
         "the file of HAProxy",
         () -> assertThat(file).as(agent.err()).content().contains("n1:", "n2:", "n3:"));
-    try (HaproxyProcess haproxy = HaproxyProcess.start(file, folder)) {
+    try (HaproxyProcess haproxy = HaproxyProcess.start(etc, folder)) {
       String rpc = "--rpc-addr=" + lb.rpcAddr();
       String conf = "--conf-dir=" + folder.resolve("lb");
+      Run published = Run.of("config", "set", "shop", "db", "host=10.0.0.8", rpc, conf);
+      assertThat(published.status()).as(published.toString()).isZero();
       // The agent may not have reached HAProxy before, and then names this as a problem.
       run(nodes.get(1), "ExecStop");
       run(nodes.get(1), "ExecStartPost");
@@ -135,6 +145,7 @@ class RollingRestartIT {
           "no problem",
           () -> assertThat(Run.of("status", "--format=json", rpc, conf).out()).isEqualTo("[]\n"));
       PackagedProgram status = programs.start("status", "--watch", "--format=json", rpc, conf);
+      assertThat(folder.resolve("web.env")).content().contains("host=10.0.0.8");
       HaproxySocket socket = new HaproxySocket(folder.resolve("s"));
       socket.awaitInUse("shop_web", apps.toArray(WebApp[]::new));
       int loads = haproxy.loads();

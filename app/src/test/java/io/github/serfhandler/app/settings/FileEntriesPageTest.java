@@ -7,11 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the page about files for other programs is complete. */
-class RenderingPageTest {
+/** Checks that the pages about files for other programs are complete. */
+class FileEntriesPageTest {
   @Test
   void describesEachPropertyOfAnEntry() throws IOException {
-    String page = Files.readString(Path.of("../docs/reference/rendering.md"));
+    String page =
+        Files.readString(Path.of("../docs/reference/files.md"))
+            + Files.readString(Path.of("../docs/reference/haproxy.md"));
     for (Fields.Field<?> field : FilesType.FileFields.ALL) {
       assertThat(page).contains("`" + field.name() + "`");
     }

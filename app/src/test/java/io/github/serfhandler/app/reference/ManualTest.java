@@ -1,0 +1,54 @@
+package io.github.serfhandler.app.reference;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The manual stays short, and its index names each page. The decisions are no part of it. */
+class ManualTest {
+  private static final int MAX_WORDS = 24_000;
+  private static final Path DOCS = Path.of("..", "docs");
+  private static final Path INDEX = DOCS.resolve("README.md");
+
+  /** As {@code wc -w} counts. */
+  private static final Pattern WORD = Pattern.compile("\\S+");
+
+  @Test
+  void staysWithinItsWords() throws IOException {
+    long words = words(Path.of("..", "README.md"));
+    for (Path page : pages()) {
+      words += words(page);
+    }
+    assertThat(words)
+        .as("words of README.md and docs/ without adr/; remove what is said twice")
+        .isLessThanOrEqualTo(MAX_WORDS);
+  }
+
+  @Test
+  void hasEachPageInItsIndex() throws IOException {
+    List<String> links =
+        pages().stream()
+            .filter(page -> !page.equals(INDEX))
+            .map(page -> "](" + DOCS.relativize(page) + ")")
+            .toList();
+    assertThat(Files.readString(INDEX)).contains(links);
+  }
+
+  private static long words(Path page) throws IOException {
+    return WORD.matcher(Files.readString(page)).results().count();
+  }
+
+  private static List<Path> pages() throws IOException {
+    try (Stream<Path> files = Files.walk(DOCS)) {
+      return files
+          .filter(file -> file.toString().endsWith(".md") && !file.startsWith(DOCS.resolve("adr")))
+          .toList();
+    }
+  }
+}
