@@ -19,8 +19,7 @@ import java.util.random.RandomGenerator;
  * not go back. The caller runs {@link #run} at {@link #nextDeadline}, which may change with every
  * other call.
  *
- * <p>The order of the members of a content is compared apart, because nodes with an earlier version
- * of this program sort them, and have to agree with the others about the rest.
+ * <p>The order of the members of a content is compared apart; {@link ProductSync} says for whom.
  *
  * <p>No received message makes it throw, use more memory than the keys of this node justify, or
  * send more than {@link ConvergeSettings#RATE}.

@@ -37,7 +37,12 @@ import org.jspecify.annotations.Nullable;
  * when another node sends the same. A node that has just sent something answers without the long
  * delay of the others, so that one node of each side continues the exchange.
  *
- * <p>If all else is equal, the nodes compare the order of the members in the same way. There the
+ * <p>The order of the members travels with the text, and has a second table for fleets with nodes
+ * of 67d2ff01 or 5235e92d, which pass every content on sorted and would differ for ever if the
+ * order were in the first. Without it, a node that got a version from such a node, or was one,
+ * would keep other files than the rest; nodes of 4ed53701 send and expect it, too.
+ *
+ * <p>The nodes compare the orders in the same way as the contents, if those are equal. The second
  * table has only the keys with another order than that of the names, and the hash of the order in
  * place of the content. It sends no digests by itself: its sum is in those of the contents.
  */

@@ -19,8 +19,19 @@ final class Rechecks {
 
   private final LongSupplier nanoTime;
 
+  /**
+   * When a key is compared.
+   *
+   * @param isRejected whether a rule has rejected it since another key was published
+   */
+  private record Due(long time, boolean isRejected) {
+    Due atMost(long latest) {
+      return new Due(Math.min(time, latest), isRejected);
+    }
+  }
+
   @GuardedBy("this")
-  private final Map<Key, Long> times = new HashMap<>();
+  private final Map<Key, Due> waiting = new HashMap<>();
 
   @GuardedBy("this")
   private final Map<Key, Backoff> pauses = new HashMap<>();
@@ -44,9 +55,9 @@ final class Rechecks {
       pauses.clear();
       pausesSince = now;
     }
-    if (!times.containsKey(key)) {
+    if (!waiting.containsKey(key)) {
       Duration pause = pauses.computeIfAbsent(key, k -> new Backoff(MIN_PAUSE, MAX_PAUSE)).next();
-      times.put(key, now + Math.min(pause.toNanos(), longest.toNanos()));
+      waiting.put(key, new Due(now + Math.min(pause.toNanos(), longest.toNanos()), false));
     }
   }
 
@@ -57,31 +68,50 @@ final class Rechecks {
 
   /** Compares a key after this time, unless it is due earlier. */
   synchronized void after(Duration pause, Key key) {
-    times.merge(key, nanoTime.getAsLong() + pause.toNanos(), Math::min);
+    long time = nanoTime.getAsLong() + pause.toNanos();
+    waiting.compute(key, (unused, due) -> due == null ? new Due(time, false) : due.atMost(time));
+  }
+
+  /** Notes that a key waits because a rule has rejected it. */
+  synchronized void rejected(Key key) {
+    waiting.computeIfPresent(key, (unused, due) -> new Due(due.time(), true));
+  }
+
+  /** Compares the rejected keys after this time at the latest; returns whether there are any. */
+  synchronized boolean retryRejected(Duration pause) {
+    long time = nanoTime.getAsLong() + pause.toNanos();
+    boolean found = false;
+    for (Map.Entry<Key, Due> each : waiting.entrySet()) {
+      if (each.getValue().isRejected()) {
+        each.setValue(new Due(Math.min(each.getValue().time(), time), false));
+        found = true;
+      }
+    }
+    return found;
   }
 
   /** Compares all keys that wait as soon as possible. */
   synchronized void hurry() {
     long now = nanoTime.getAsLong();
-    times.replaceAll((key, time) -> now);
+    waiting.replaceAll((key, due) -> due.atMost(now));
   }
 
   synchronized void remove(Key key) {
-    times.remove(key);
+    waiting.remove(key);
   }
 
   /** Returns the nanoseconds until the next key is due, at most {@code max}. */
   synchronized long remaining(long max) {
     long now = nanoTime.getAsLong();
-    return times.values().stream().mapToLong(time -> time - now).reduce(max, Math::min);
+    return waiting.values().stream().mapToLong(due -> due.time() - now).reduce(max, Math::min);
   }
 
   /** Removes and returns a key that is due; null if there is none. */
   synchronized @Nullable Key take() {
     long now = nanoTime.getAsLong();
-    for (Map.Entry<Key, Long> each : times.entrySet()) {
-      if (each.getValue() <= now) {
-        times.remove(each.getKey());
+    for (Map.Entry<Key, Due> each : waiting.entrySet()) {
+      if (each.getValue().time() <= now) {
+        waiting.remove(each.getKey());
         return each.getKey();
       }
     }

@@ -17,6 +17,7 @@ import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -53,8 +54,11 @@ final class SourceComparison {
   private final Broadcaster broadcaster;
   private final Sources.PublishSettings settings;
 
-  /** The last version of each key that was to replace one of another store. */
-  private final Map<Key, Version> insisted = new ConcurrentHashMap<>();
+  /** A value that was to replace one of another store, and the number of its version. */
+  private record Replacement(SourceValue value, long number) {}
+
+  /** The last one of each key. */
+  private final Map<Key, Replacement> insisted = new ConcurrentHashMap<>();
 
   SourceComparison(
       ConfigSource source,
@@ -100,14 +104,14 @@ final class SourceComparison {
   /**
    * What follows from an entry. Immutable.
    *
-   * @param hash what the snapshot records of the store; empty if that stays
+   * @param value what the snapshot records of the store; empty if that stays
    * @param update what the nodes get; empty for nothing
    * @param reason for the outcomes that have one
    * @param hints what may surprise somebody
    */
   record Decision(
       Outcome outcome,
-      Optional<String> hash,
+      Optional<SourceValue> value,
       Optional<Update> update,
       String reason,
       List<String> hints) {
@@ -120,8 +124,7 @@ final class SourceComparison {
 
     /** Returns one for a value that the nodes do not get, or a key that they still have. */
     static Decision notPublished(Outcome outcome, boolean isDeletion, String reason) {
-      return of(outcome, reason)
-          .withHash(isDeletion ? SourceSnapshot.DELETED : SourceSnapshot.UNKNOWN);
+      return of(outcome, reason).withValue(isDeletion ? SourceValue.DELETED : SourceValue.UNKNOWN);
     }
 
     /** Returns one for an update that cannot be stored on this node. */
@@ -137,7 +140,7 @@ final class SourceComparison {
           : of(Outcome.FAILED, "cannot compare " + key + ", trying again: " + failure);
     }
 
-    Decision withHash(String recorded) {
+    Decision withValue(SourceValue recorded) {
       return new Decision(outcome, Optional.of(recorded), update, reason, hints);
     }
 
@@ -171,7 +174,7 @@ final class SourceComparison {
       return Decision.notStored(key, isDeletion, String.valueOf(e.getMessage()));
     } catch (SourceException | RuntimeException e) {
       Decision decision = Decision.notCompared(key, e);
-      return isDeletion ? decision.withHash(SourceSnapshot.DELETED) : decision;
+      return isDeletion ? decision.withValue(SourceValue.DELETED) : decision;
     }
   }
 
@@ -209,8 +212,8 @@ final class SourceComparison {
         .map(reason -> Decision.of(Outcome.LEFT_OUT, notWorking(update.key(), reason)))
         .orElse(
             new Decision(
-                Outcome.IN_TURNS, decision.hash(), decision.update(), "", decision.hints()))
-        .withHash(SourceSnapshot.IN_TURNS + decision.hash().orElse(""));
+                Outcome.IN_TURNS, decision.value(), decision.update(), "", decision.hints()))
+        .withValue(decision.value().orElseThrow().with(SourceValue.State.IN_TURNS));
   }
 
   /** Returns what to do about a value that did not work on the nodes. */
@@ -242,20 +245,19 @@ final class SourceComparison {
         entry.value().isPresent()
             ? Optional.of(parse(entry, newest, notes::add, hints::add))
             : Optional.empty();
-    String known = stored.map(OrderedHash::of).orElse("");
-    String hash =
+    SourceValue value =
         content.isPresent()
-            ? OrderedHash.of(content.get(), settings.key().isPresent(), known, snapshot.hash(key))
-            : SourceSnapshot.DELETED;
-    boolean isEqual = OrderedHash.isOn(known, hash);
+            ? SourceValue.of(content.get(), settings.key().isPresent(), stored, snapshot.value(key))
+            : SourceValue.DELETED;
+    boolean isEqual = stored.filter(value::isIn).isPresent();
     // Without a signature that the nodes accept now, it is published again for those that join.
     if (isEqual && (settings.key().isEmpty() || replica.isAccepted(key))) {
-      return new Decision(Outcome.UNCHANGED, Optional.of(hash), Optional.empty(), "", hints);
+      return new Decision(Outcome.UNCHANGED, Optional.of(value), Optional.empty(), "", hints);
     }
     notes.forEach(note -> hints.add(key + ": " + note));
     if (newest.isEmpty() || entry.revision() > newest.get().number()) {
       Update update = update(key, Math.max(1, entry.revision()), content);
-      return new Decision(Outcome.CHANGED, Optional.of(hash), Optional.of(update), "", hints);
+      return new Decision(Outcome.CHANGED, Optional.of(value), Optional.of(update), "", hints);
     }
     if (!isRead) {
       SourceEntry now =
@@ -272,27 +274,26 @@ final class SourceComparison {
         !isEqual
             && !entry.isDeletion()
             && replica.store().history(key).stream().limit(1).anyMatch(Entry::isFromStore);
-    Version mine = insisted.get(key);
+    Replacement mine = insisted.get(key);
     boolean hasInsisted =
-        mine != null && mine.sha256().equals(hash) && mine.number() < newest.get().number();
-    if (isOfStore && (hasInsisted || isBehind(key, hash))) {
+        mine != null && mine.value().equals(value) && mine.number() < newest.get().number();
+    SourceValue last = Objects.requireNonNullElse(snapshot.value(key), SourceValue.UNKNOWN);
+    boolean hasChanged = last.isKnown() && !last.equals(value);
+    if (isOfStore && (hasInsisted || (!hasChanged && isBehind(key, value)))) {
       return new Decision(
-          Outcome.LEFT_OUT_FOR_NOW, Optional.of(hash), Optional.empty(), OTHER_STORE, hints);
+          Outcome.LEFT_OUT_FOR_NOW, Optional.of(value), Optional.empty(), OTHER_STORE, hints);
     }
     Update update = update(key, newest.get().number() + 1, content);
-    String last = snapshot.hash(key);
-    boolean isUnchanged = !entry.isDeletion() && hash.equals(last);
-    boolean hadLast = // A store that was restored from a backup counts its revisions from there.
-        (last == null || last.equals(SourceSnapshot.UNKNOWN))
-            ? isOfStore
-            : OrderedHash.isOn(known, last);
+    boolean isUnchanged = !entry.isDeletion() && value.equals(last);
+    // A store that was restored from a backup counts its revisions from there.
+    boolean hadLast = last.isKnown() ? stored.filter(last::isIn).isPresent() : isOfStore;
     boolean isReplaced = !isEqual && !hadLast && (entry.revision() > 0 || isUnchanged);
     if (isOfStore) {
-      insisted.put(key, update.version());
+      insisted.put(key, new Replacement(value, update.version().number()));
     }
     return new Decision(
         isReplaced ? Outcome.REPLACED : Outcome.CHANGED,
-        Optional.of(hash),
+        Optional.of(value),
         Optional.of(update),
         "%s replaces %s, which is not from the store: it was published by hand or from another store, or the store was rebuilt"
             .formatted(update, newest.get()),
@@ -300,18 +301,14 @@ final class SourceComparison {
   }
 
   /**
-   * Returns whether the store has not changed since the nodes have got a newer value from another
-   * one: perhaps both are clones of a repository, and this one is pulled later.
+   * Returns whether the nodes had this value before they got a newer one from another store:
+   * perhaps both are clones of a repository, and this one is pulled later.
    */
-  private boolean isBehind(Key key, String hash) throws InterruptedException {
-    String last = snapshot.hash(key);
-    if (last != null && !last.equals(SourceSnapshot.UNKNOWN) && !last.equals(hash)) {
-      return false;
-    }
+  private boolean isBehind(Key key, SourceValue value) throws InterruptedException {
     String own = Entry.STORE + source.name();
     @Nullable Entry next = null;
     for (Entry entry : replica.store().history(key)) {
-      if (OrderedHash.isOn(OrderedHash.of(entry), hash)) {
+      if (value.isIn(entry)) {
         return next == null || !entry.origin().equals(own) || !isCorrection(entry, next);
       } else if (!entry.isFromStore() || entry.origin().equals(own)) {
         return false;

@@ -69,6 +69,8 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
   /** Until a value is tried again that some nodes did not accept, or that were missing. */
   private static final Duration MISSING_PAUSE = Duration.ofMinutes(1);
 
+  private static final String FOLLOWING = "following";
+
   private final ConfigSource source;
   private final SourceSnapshot snapshot;
   private final Replica replica;
@@ -102,18 +104,12 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
   private final SourceComparison comparison;
   private final Rechecks rechecks;
 
-  /** The keys that a rule has rejected since another one was published. */
-  @GuardedBy("this")
-  private final Set<Key> rejected = new HashSet<>();
-
   private final CountDownLatch closing = new CountDownLatch(1);
 
   /** Why the store cannot be followed, since it last could. */
   private final Set<String> failures = new HashSet<>();
 
-  /** Whether the last listing still counts. */
-  private volatile boolean following;
-
+  /** As {@link SourceStatus#state}. */
   private volatile String state = "starting";
 
   /** Whether the store reports its changes now. */
@@ -195,7 +191,7 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
   Duration follow() throws SourceException, InterruptedException {
     useClassLoaderOfSource();
     long begin = nanoTime.getAsLong();
-    if (!following) {
+    if (!isFollowing()) {
       rechecks.hurry(); // What was waiting for the store is compared after the listing.
     }
     Feed feed = new Feed(true);
@@ -215,6 +211,11 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
     return isLong ? rest : source.interval();
   }
 
+  /** Returns whether the last listing still counts. */
+  private boolean isFollowing() {
+    return state.equals(FOLLOWING);
+  }
+
   /** Libraries in a user's jar look for their classes in the loader of the thread. */
   private void useClassLoaderOfSource() {
     Thread.currentThread().setContextClassLoader(source.getClass().getClassLoader());
@@ -231,7 +232,6 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
       reason = "internal error " + failure;
       log.error(reason, failure);
     }
-    following = false;
     state = Sources.FAILING + reason;
     count("failures");
     log.log(failures.add(reason) ? Level.WARNING : Level.DEBUG, reason + "; trying again");
@@ -277,7 +277,7 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
             .forEach(entry -> snapshot.addIfMissing(entry.key())); // A rename loses no key.
         Set<Key> deleted =
             last.values().stream()
-                .filter(entry -> entry.isDeletion() && snapshot.hash(entry.key()) != null)
+                .filter(entry -> entry.isDeletion() && snapshot.value(entry.key()) != null)
                 .map(SourceEntry::key)
                 .collect(Collectors.toSet());
         last.keySet().removeAll(retainLost(deleted));
@@ -296,7 +296,7 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
     @Override
     public void unusable(Key key, String reason) {
       present(key);
-      snapshot.put(key, SourceSnapshot.UNKNOWN);
+      snapshot.put(key, SourceValue.UNKNOWN);
       leftOut(key.toString(), reason, true);
     }
 
@@ -347,22 +347,21 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
     save();
     if (!feed.present.isEmpty()) {
       log.resolved(SourceLog.EMPTY);
-    } else if (!following || listing.complete()) {
+    } else if (!isFollowing() || listing.complete()) {
       log.problem(SourceLog.EMPTY, "no configuration found; " + Sources.KEY_RULE);
     }
-    if (!following || feed.changed > 0) {
+    if (!isFollowing() || feed.changed > 0) {
       count("listings");
       log.log(
           Level.INFO, "following; " + keys(feed.present.size()) + ", " + feed.changed + " changed");
     }
-    if (!following) {
+    if (!isFollowing()) {
       for (Key key : snapshot.retained()) { // Somebody may have deleted it before the start.
         if (replica.store().newest(key).filter(Version::deleted).isPresent()) {
           snapshot.remove(key);
         }
       }
-      following = true;
-      state = "following";
+      state = FOLLOWING;
       failures.clear();
       worker.signal();
     }
@@ -469,7 +468,7 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
                     Outcome.LEFT_OUT_FOR_NOW,
                     "it is in the %s as well, whose value counts; remove one"
                         .formatted(other.source.name()))
-                .withHash(SourceSnapshot.ELSEWHERE);
+                .withValue(SourceValue.ELSEWHERE);
       }
     }
     Optional<SourceFollower> next = entry.isDeletion() ? successor(entry.key()) : Optional.empty();
@@ -478,7 +477,7 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
               Outcome.TAKEN_OVER,
               "%s was deleted there; now the value in the %s counts"
                   .formatted(entry.key(), next.get().source.name()))
-          .withHash(SourceSnapshot.DELETED);
+          .withValue(SourceValue.DELETED);
     }
     if (!entry.isEmpty()) {
       replica.keep(entry.key().product());
@@ -494,8 +493,8 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
   }
 
   private boolean has(Key key) {
-    String hash = snapshot.hash(key);
-    return hash != null && !hash.equals(SourceSnapshot.DELETED);
+    SourceValue value = snapshot.value(key);
+    return value != null && !value.equals(SourceValue.DELETED);
   }
 
   /** Publishes the value of a key soon that a preferred store does not have any more. */
@@ -509,7 +508,7 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
   /** Records and reports what was decided about a key. */
   private void carryOut(Key key, Decision decision, Feed feed) {
     String name = key.toString();
-    decision.hash().ifPresent(hash -> record(key, hash));
+    decision.value().ifPresent(value -> record(key, value));
     decision.hints().forEach(log::hint);
     switch (decision.outcome()) {
       case NOTHING, CHANGED, IN_TURNS -> {}
@@ -549,13 +548,12 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
     }
   }
 
-  private void record(Key key, String hash) {
-    String before = snapshot.hash(key);
-    // Not if one is unknown, or the same value goes from node to node now.
-    if (before != null && !hash.endsWith(before) && !before.endsWith(hash)) {
+  private void record(Key key, SourceValue value) {
+    SourceValue before = snapshot.value(key);
+    if (before != null && value.differsFrom(before)) {
       rechecks.resetPause(key);
     }
-    snapshot.put(key, hash);
+    snapshot.put(key, value);
   }
 
   /** Brings updates into the copy and sends them; returns the keys that are tried again. */
@@ -577,16 +575,14 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
       if (result.result() == Result.REJECTED) {
         String reason = "rejected on this node: " + notice;
         carryOut(key, Decision.of(Outcome.LEFT_OUT_FOR_NOW, reason), feed);
-        rejected.add(key);
+        rechecks.rejected(key);
       } else if (result.result() == Result.FAILED) {
         carryOut(key, Decision.notStored(key, update.isDeletion(), notice), feed);
       } else { // Somebody else changed it at the same moment.
         recheckSoon(key);
       }
     }
-    if (feed.changed > before && !rejected.isEmpty()) {
-      rejected.forEach(key -> rechecks.after(REJECTED_PAUSE_AFTER_CHANGE, key));
-      rejected.clear();
+    if (feed.changed > before && rechecks.retryRejected(REJECTED_PAUSE_AFTER_CHANGE)) {
       worker.signal();
     }
     return pending;
@@ -595,7 +591,7 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
   @Override
   public synchronized void works(Update update) throws InterruptedException {
     String order = settings.key().isPresent() ? "" : update.order(); // Nodes sort what is signed.
-    snapshot.put(update.key(), OrderedHash.of(update.version(), order));
+    snapshot.put(update.key(), SourceValue.published(update.version(), order));
     Update signed = settings.key().map(signer -> signer.sign(update)).orElse(update);
     Set<Key> unused = apply(List.of(signed), new Feed(false));
   }
@@ -642,13 +638,11 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
     if (version.deleted() && snapshot.isRetained(key)) {
       snapshot.remove(key);
     }
-    String hash = snapshot.hash(key);
-    if (SourceSnapshot.ELSEWHERE.equals(hash)) {
+    SourceValue value = snapshot.value(key);
+    if (SourceValue.ELSEWHERE.equals(value)) {
       rechecks.remove(key); // The preferred store may have lost it.
     }
-    if (hash != null
-        && !hash.equals(SourceSnapshot.UNKNOWN)
-        && !OrderedHash.isOn(OrderedHash.of(version, order), hash)) {
+    if (value != null && value.isKnown() && !value.isIn(version, order)) {
       rechecks.later(key);
       worker.signal();
     }
@@ -660,7 +654,7 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
    * @return nanoseconds until the next call, at most {@code max}
    */
   long recheck(long max) throws InterruptedException {
-    if (!following) {
+    if (!isFollowing()) {
       return max; // Until a listing is complete, the store may be another one than before.
     }
     Key key = rechecks.take();
@@ -672,7 +666,7 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
       Optional<SourceEntry> entry = source.read(key);
       if (entry.isPresent()) {
         compare(List.of(entry.get()), new Feed(false));
-      } else if (SourceSnapshot.DELETED.equals(snapshot.hash(key))) {
+      } else if (SourceValue.DELETED.equals(snapshot.value(key))) {
         compare(List.of(SourceEntry.deleted(key, snapshot.revision())), new Feed(false));
       }
     } catch (SourceException | RuntimeException e) {
@@ -714,12 +708,12 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
     Set<Key> lost = settings.deletes() == DeletePolicy.ON ? snapshot.retained() : Set.of();
     List<Problem> found = new ArrayList<>(log.problems(snapshot::keys, lost));
     found.addAll(checkout.problems());
-    if (state.startsWith(Sources.FAILING)) {
+    String now = state;
+    if (now.startsWith(Sources.FAILING)) {
       found.add(
           Problem.critical(Kind.CONFIG, source.name() + " cannot be read")
               .because(
-                  state
-                      .substring(Sources.FAILING.length())
+                  now.substring(Sources.FAILING.length())
                       .replace("the " + source.name() + " cannot be read: ", "")));
     }
     return found;

@@ -21,25 +21,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that a store had last, with the hashes of their contents. The keys are saved, so that
+ * The keys that a store had last, with what is known of their values. The keys are saved, so that
  * deletions are noticed after a restart. Thread-safe.
  *
  * <p>A new or deleted key changes only a short file beside the one with all keys, which is written
  * again after {@value #MAX_CHANGES} of them.
  */
 final class SourceSnapshot {
-  /** The hash of a value that was not reported yet or cannot be used. */
-  static final String UNKNOWN = "";
-
-  /** The hash of a key whose deletion is not published yet. */
-  static final String DELETED = "deleted";
-
-  /** The hash of a key whose value comes from another store. */
-  static final String ELSEWHERE = "elsewhere";
-
-  /** Begins the hash of a value that goes from node to node, or did not work. */
-  static final String IN_TURNS = "in turns ";
-
   /** Maximum number of keys in the file of the changes. */
   static final int MAX_CHANGES = 256;
 
@@ -53,9 +41,9 @@ final class SourceSnapshot {
   private final Path file;
   private final Path changesFile;
   private final int maxKeys;
-  private final Map<Key, String> hashes = new ConcurrentHashMap<>();
+  private final Map<Key, SourceValue> values = new ConcurrentHashMap<>();
 
-  /** Missing keys that the nodes keep; none of them is in {@link #hashes}. */
+  /** Missing keys that the nodes keep; none of them is in {@link #values}. */
   private final Set<Key> retained = ConcurrentHashMap.newKeySet();
 
   /** The last listing, with the revision of the newest change since. */
@@ -99,7 +87,7 @@ final class SourceSnapshot {
         JsonObject object = isFirstFormat ? fromFirstFormat(saved) : saved;
         if (object.required("source").asText().equals(source)) {
           for (JsonValue name : object.required("keys").asArray()) {
-            hashes.put(Key.parse(name.asText()), UNKNOWN);
+            values.put(Key.parse(name.asText()), SourceValue.UNKNOWN);
           }
           for (JsonValue name : object.required("retained").asArray()) {
             retained.add(Key.parse(name.asText()));
@@ -114,7 +102,7 @@ final class SourceSnapshot {
       }
       return Optional.empty();
     } catch (JsonException | StoreException | RejectedException e) {
-      hashes.clear();
+      values.clear();
       retained.clear();
       changes.clear();
       isFileOld = true;
@@ -147,7 +135,7 @@ final class SourceSnapshot {
         bytes.isPresent() ? JsonValue.parse(bytes.get()).asObject() : JsonObject.EMPTY;
     if (saved.member("generation").map(JsonValue::asLong).equals(Optional.of(generation))) {
       for (JsonValue name : saved.required("added").asArray()) {
-        put(Key.parse(name.asText()), UNKNOWN);
+        put(Key.parse(name.asText()), SourceValue.UNKNOWN);
       }
       for (JsonValue name : saved.required("removed").asArray()) {
         remove(Key.parse(name.asText()));
@@ -173,7 +161,7 @@ final class SourceSnapshot {
               .put("generation", generation)
               .put("lineage", last.store())
               .put("revision", last.revision())
-              .put("keys", names(hashes.keySet()))
+              .put("keys", names(values.keySet()))
               .put("retained", names(retained))
               .build();
       write(file, all);
@@ -193,7 +181,7 @@ final class SourceSnapshot {
 
   private Set<Key> changed(boolean added) {
     return changes.stream()
-        .filter(key -> hashes.containsKey(key) == added)
+        .filter(key -> values.containsKey(key) == added)
         .collect(Collectors.toSet());
   }
 
@@ -236,25 +224,25 @@ final class SourceSnapshot {
   }
 
   int size() {
-    return hashes.size();
+    return values.size();
   }
 
   Set<Key> keys() {
-    return Set.copyOf(hashes.keySet());
+    return Set.copyOf(values.keySet());
   }
 
-  /** Returns the hash of the value in the store; null if the store does not have the key. */
-  @Nullable String hash(Key key) {
-    return hashes.get(key);
+  /** Returns the value in the store; null if the store does not have the key. */
+  @Nullable SourceValue value(Key key) {
+    return values.get(key);
   }
 
   /** Returns whether a key is known, or there is memory for another one. */
   boolean hasRoom(Key key) {
-    return hashes.size() < maxKeys || hashes.containsKey(key);
+    return values.size() < maxKeys || values.containsKey(key);
   }
 
-  synchronized void put(Key key, String hash) {
-    if (hashes.put(key, hash) == null) {
+  synchronized void put(Key key, SourceValue value) {
+    if (values.put(key, value) == null) {
       changed(key);
     }
     forgetRetained(key);
@@ -262,13 +250,13 @@ final class SourceSnapshot {
 
   /** Adds a key whose value is unknown, unless it is known already. */
   synchronized void addIfMissing(Key key) {
-    if (!hashes.containsKey(key)) {
-      put(key, UNKNOWN);
+    if (!values.containsKey(key)) {
+      put(key, SourceValue.UNKNOWN);
     }
   }
 
   synchronized void remove(Key key) {
-    if (hashes.remove(key) != null) {
+    if (values.remove(key) != null) {
       changed(key);
     }
     forgetRetained(key);

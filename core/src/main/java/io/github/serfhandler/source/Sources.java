@@ -66,10 +66,9 @@ public final class Sources implements FollowListener, AutoCloseable {
   private final List<SourceFollower> followers = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
   private final WorkerThread worker = new WorkerThread();
-  private final Set<String> reportedProducts = new HashSet<>();
   private final Set<String> seenProducts = new HashSet<>();
 
-  /** Products that no node belongs to and whose names are probably misspelt, with the right one. */
+  /** Products that no node has belonged to so far, each with its {@link Nearest#hint}. */
   private volatile Map<String, String> unknownProducts = Map.of();
 
   private volatile Set<String> products = Set.of();
@@ -146,11 +145,14 @@ public final class Sources implements FollowListener, AutoCloseable {
     List<Problem> found = new ArrayList<>();
     followers.forEach(follower -> found.addAll(follower.problems()));
     unknownProducts.forEach(
-        (product, hint) ->
+        (product, hint) -> {
+          if (!hint.isEmpty()) { // Others may get nodes later, or are folders of other programs.
             found.add(
                 Problem.warning(Kind.CONFIG, "no node has the keys of " + product)
                     .because("a followed store has them, and no node belongs to the product" + hint)
-                    .naming(product)));
+                    .naming(product));
+          }
+        });
     return found;
   }
 
@@ -215,10 +217,8 @@ public final class Sources implements FollowListener, AutoCloseable {
     for (String product : replica.withKept(Set.of())) {
       if (!seenProducts.contains(product)) {
         String hint = Nearest.hint(product, List.copyOf(known));
-        if (!hint.isEmpty()) { // Others may get nodes later, or are folders of other programs.
-          found.put(product, hint);
-        }
-        if (reportedProducts.add(product)) {
+        found.put(product, hint);
+        if (!unknownProducts.containsKey(product)) {
           log.log(
               Level.WARNING,
               "no node belongs to the product %s, so no node has its keys%s"

@@ -260,6 +260,32 @@ class SourceFollowerTest {
     }
   }
 
+  /** The members are in the order of their names with z, and not with a. */
+  @ParameterizedTest
+  @ValueSource(strings = {"z", "a"})
+  void aValueThatHasGivenWayStaysAwayWhenTheHistoryDoesNotHaveItAnyMore(String last)
+      throws Exception {
+    String value = "{\"from\":%d,\"" + last + "\":0}";
+    MemoryStore one = new MemoryStore(false);
+    MemoryStore two = new MemoryStore(false);
+    one.put("shop/db", value.formatted(1));
+    two.put("shop/db", value.formatted(2));
+    try (WatchingNode first = new WatchingNode(directory.resolve("1"), one, DeletePolicy.OFF);
+        WatchingNode second = new WatchingNode(directory.resolve("2"), two, DeletePolicy.OFF)) {
+      first.list();
+      second.receive("shop/db", first);
+      second.list();
+      first.receive("shop/db", second);
+      for (int change = 3; change <= 6; change++) { // The history has two earlier versions.
+        one.put("shop/db", value.formatted(change));
+        first.list();
+        second.receive("shop/db", first);
+        second.settle();
+        assertThat(second.content("shop/db")).contains("\"from\":" + change);
+      }
+    }
+  }
+
   /** It has published before it could know what the nodes have. */
   @Test
   void aFollowerThatWasSetUpAgainPublishesItsNewerValue() throws Exception {

@@ -51,7 +51,7 @@ class SourceSnapshotTest {
     for (int i = 0; i < 2000; i++) {
       Key key = key(random.nextInt(500));
       if (random.nextInt(3) > 0) {
-        snapshot.put(key, "hash");
+        snapshot.put(key, SourceValue.UNKNOWN);
         keys.add(key);
       } else {
         snapshot.remove(key);
@@ -68,12 +68,12 @@ class SourceSnapshotTest {
   @Test
   void aNewKeyDoesNotWriteAllKeys() throws IOException {
     for (int i = 0; i < 1000; i++) {
-      snapshot.put(key(i), "hash");
+      snapshot.put(key(i), SourceValue.UNKNOWN);
     }
     snapshot.save();
     byte[] before = Files.readAllBytes(file);
     for (int i = 1000; i < 1000 + SourceSnapshot.MAX_CHANGES; i++) {
-      snapshot.put(key(i), "hash");
+      snapshot.put(key(i), SourceValue.UNKNOWN);
       snapshot.save();
     }
     assertThat(file).hasBinaryContent(before);
@@ -84,9 +84,9 @@ class SourceSnapshotTest {
 
   @Test
   void ignoresChangesOfAnotherFile() throws IOException {
-    snapshot.put(key(1), "hash");
+    snapshot.put(key(1), SourceValue.UNKNOWN);
     snapshot.save();
-    snapshot.put(key(2), "hash");
+    snapshot.put(key(2), SourceValue.UNKNOWN);
     snapshot.save();
     Path changes = folder.resolve("etcd.json.changes");
     Path old = Files.copy(changes, folder.resolve("old"));
@@ -106,7 +106,7 @@ class SourceSnapshotTest {
             + "\"keys\":[\"shop/db\"],\"retained\":[\"shop/old\"]}\n");
     snapshot = restarted();
     assertThat(snapshot.keys()).containsExactly(new Key("shop", "db"));
-    snapshot.put(key(1), "hash");
+    snapshot.put(key(1), SourceValue.UNKNOWN);
     snapshot.save();
     assertThat(restarted().keys()).hasSize(2);
     assertThat(restarted().retained()).hasSize(1);
@@ -135,7 +135,7 @@ class SourceSnapshotTest {
   void hasRoomForKnownKeysOnly() {
     for (int i = 0; i < 2000; i++) {
       assertThat(snapshot.hasRoom(key(i))).isTrue();
-      snapshot.put(key(i), "hash");
+      snapshot.put(key(i), SourceValue.UNKNOWN);
     }
     assertThat(snapshot.hasRoom(key(2000))).isFalse();
     assertThat(snapshot.hasRoom(key(7))).isTrue();
