@@ -103,14 +103,19 @@ public final class ConfigIndex implements AutoCloseable {
     }
   }
 
+  /**
+   * The files of a key when they were read.
+   *
+   * @param settled record and file before that; null if they may have changed since
+   * @param content the file, without what a new mode or owner changes
+   */
+  private record Reading(@Nullable List<FileFingerprint> settled, FileFingerprint content) {}
+
   private static final class Product {
     final ConcurrentSkipListMap<String, KeyState> keys = new ConcurrentSkipListMap<>();
 
-    /** Record and file of a key before they were read; none if they may have changed since. */
-    final Map<String, List<FileFingerprint>> read = new HashMap<>();
-
-    /** The file of a key when it was last read, without what a new mode or owner changes. */
-    final Map<String, FileFingerprint> contents = new HashMap<>();
+    /** The files of each of them when they were read. */
+    final Map<String, Reading> readings = new HashMap<>();
 
     List<FileFingerprint> directories = List.of();
     int round;
@@ -253,7 +258,8 @@ public final class ConfigIndex implements AutoCloseable {
     int rounds = names.size() > LARGE ? 1 + names.size() / FILES_PER_ROUND : 1;
     int round = known.round++ % rounds;
     for (String name : names) {
-      List<FileFingerprint> read = known.read.get(name);
+      Reading last = known.readings.get(name);
+      List<FileFingerprint> read = last == null ? null : last.settled();
       if (isUnchanged && read != null && Math.floorMod(name.hashCode(), rounds) != round) {
         continue; // Only a file that somebody edits in place can have changed: it has its turn.
       }
@@ -262,12 +268,13 @@ public final class ConfigIndex implements AutoCloseable {
       if (read == null
           || !fingerprint(files.file(key)).equals(read.get(1))
           || (recordsChanged && !fingerprint(files.record(key)).equals(read.get(0)))) {
-        FileFingerprint content = known.contents.get(name);
         int found = changes.size();
         read(known, key, fingerprints(files.of(key)), changes);
+        Reading next = known.readings.get(name);
         if (found == changes.size()
-            && content != null
-            && !content.equals(known.contents.get(name))) {
+            && last != null
+            && next != null
+            && !last.content().equals(next.content())) {
           data.users.stream().filter(u -> u.wants(product)).forEach(u -> u.rewritten.add(key));
         }
       }
@@ -281,8 +288,7 @@ public final class ConfigIndex implements AutoCloseable {
     for (String name : known.keys.keySet()) {
       if (!names.contains(name)) {
         Optional<KeyState> before = Optional.ofNullable(known.keys.remove(name));
-        known.read.remove(name);
-        known.contents.remove(name);
+        known.readings.remove(name);
         changes.add(new Change(new Key(product, name), before, Optional.empty()));
       }
     }
@@ -310,19 +316,18 @@ public final class ConfigIndex implements AutoCloseable {
     KeyState state = data.store.look(key);
     Optional<KeyState> before = Optional.ofNullable(known.keys.get(name));
     Optional<KeyState> current = Optional.empty();
-    known.read.remove(name);
-    known.contents.put(name, FileFingerprint.of(data.store.files().file(key)));
     if (state.newest().isPresent() || state.drift().isPresent()) {
       current = Optional.of(state);
       known.keys.put(name, state);
       // These two can end without a change of the files themselves.
       Drift drift = state.drift().orElse(null);
-      if (drift != Drift.BEHIND && drift != Drift.UNREADABLE && isSettled(found, now)) {
-        known.read.put(name, found);
-      }
+      boolean isSettled =
+          drift != Drift.BEHIND && drift != Drift.UNREADABLE && isSettled(found, now);
+      FileFingerprint content = FileFingerprint.of(data.store.files().file(key));
+      known.readings.put(name, new Reading(isSettled ? found : null, content));
     } else {
       known.keys.remove(name);
-      known.contents.remove(name);
+      known.readings.remove(name);
     }
     if (!before.equals(current)) {
       changes.add(new Change(key, before, current));

@@ -254,6 +254,11 @@ public final class Replica {
     shared = Set.copyOf(products);
   }
 
+  /** Returns the products of {@link #share}, which are also those that peers may fetch. */
+  public Set<String> shared() {
+    return shared;
+  }
+
   /** Returns whether this node takes updates of a product although it may not belong to it. */
   public boolean keeps(String product) {
     return kept.contains(product) || shared.contains(product);

@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,12 +62,10 @@ final class ConfigProblems {
 
   private final Replica replica;
   private final ConfigIndex index;
+  private final Supplier<String> peerPort;
 
   /** The files that differ from the newest version. */
   private final Map<Key, Fault> files = new ConcurrentHashMap<>();
-
-  /** Why products cannot be read. */
-  private final Map<String, String> unreadable = new ConcurrentHashMap<>();
 
   /** Why products cannot be compared with another node. */
   private final Map<String, String> incomparable = new ConcurrentHashMap<>();
@@ -82,13 +82,19 @@ final class ConfigProblems {
   @GuardedBy("this")
   private long distrustedAt;
 
-  private volatile String peerPort = "";
   private volatile Optional<String> limit = Optional.empty();
 
-  /** Creates the problems of a copy; {@code nanoTime} is as {@link System#nanoTime}. */
-  ConfigProblems(Replica replica, ConfigIndex index, LongSupplier nanoTime) {
+  /**
+   * Creates the problems of a copy.
+   *
+   * @param peerPort returns why others cannot fetch from this node; empty if they can
+   * @param nanoTime as {@link System#nanoTime}
+   */
+  ConfigProblems(
+      Replica replica, ConfigIndex index, Supplier<String> peerPort, LongSupplier nanoTime) {
     this.replica = replica;
     this.index = index;
+    this.peerPort = peerPort;
     this.nanoTime = nanoTime;
   }
 
@@ -131,11 +137,6 @@ final class ConfigProblems {
     }
   }
 
-  /** Sets why a product cannot be read from the disk; empty if it can. */
-  void read(String product, String problem) {
-    set(unreadable, product, problem);
-  }
-
   /** Sets why a product cannot be compared with another node; empty if it can. */
   void compared(String product, String problem) {
     set(incomparable, product, problem);
@@ -156,26 +157,15 @@ final class ConfigProblems {
     }
   }
 
-  /** Sets why others cannot fetch from this node; empty if they can. */
-  void peerPort(String problem) {
-    peerPort = problem;
-  }
-
   /** Sets the warning that there are nearly too many keys; empty if there is none. */
   void limit(Optional<String> warning) {
     limit = warning;
   }
 
-  /** Another node has the same of this product, so nothing is missing on either side. */
-  void inSync(String product) {
+  /** Nothing of a product is missing: another node has the same, or this node has left it. */
+  void forget(String product) {
     incomparable.remove(product);
     unsent.keySet().removeIf(key -> key.product().equals(product));
-  }
-
-  /** This node does not belong to a product any more. */
-  void left(String product) {
-    unreadable.remove(product);
-    inSync(product);
   }
 
   /** Returns all problems. */
@@ -201,7 +191,12 @@ final class ConfigProblems {
                         ""),
                     faults));
     faults.forEach((fault, keys) -> found.add(fault.of(keys, "")));
-    unreadable.forEach((product, reason) -> found.add(of(product, "is unreadable", reason)));
+    for (String product : new TreeSet<>(index.products())) {
+      String reason = index.problem(product);
+      if (!reason.isEmpty()) {
+        found.add(of(product, "is unreadable", reason));
+      }
+    }
     incomparable.forEach(
         (product, reason) ->
             found.add(
@@ -212,10 +207,11 @@ final class ConfigProblems {
                         .because(reason)
                         .naming(product)));
     distrusted().ifPresent(found::add);
-    if (!peerPort.isEmpty()) {
+    String port = peerPort.get();
+    if (!port.isEmpty()) {
       found.add(
           Problem.warning(Kind.CONFIG, "other nodes cannot fetch configuration from this one")
-              .because(peerPort));
+              .because(port));
     }
     limit.ifPresent(
         text ->

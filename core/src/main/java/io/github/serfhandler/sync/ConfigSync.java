@@ -11,7 +11,6 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClosedException;
 import io.github.serfhandler.client.SerfException;
-import io.github.serfhandler.client.TagChange;
 import io.github.serfhandler.config.Announcement;
 import io.github.serfhandler.config.Broadcaster;
 import io.github.serfhandler.config.ConfigEvent;
@@ -36,12 +35,8 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.WorkerThread;
-import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -76,7 +71,6 @@ public final class ConfigSync
 
   private static final Duration REFRESH = Duration.ofSeconds(5);
   private static final Duration COUNT = Duration.ofMinutes(1);
-  private static final Duration TAG_RETRY = Duration.ofSeconds(10);
   private static final Duration END = Duration.ofSeconds(4);
   private static final int MAX_LOGGED_ONCE = 1000;
 
@@ -92,6 +86,7 @@ public final class ConfigSync
   private final Network network;
   private final @Nullable PeerFetcher fetcher;
   private final @Nullable PeerServer server;
+  private final PeerPortTag tag;
   private final LeftProducts leftProducts;
   private final ConfigProblems faults;
   private final LongSupplier nanoTime;
@@ -114,19 +109,14 @@ public final class ConfigSync
   // Used by the thread that follows the agent.
   private final PartitionHealDetector healing = new PartitionHealDetector();
 
-  // Used by the thread config-sync.
-  private Set<String> products = Set.of();
-  private Snapshot snapshot = Snapshot.of(View.EMPTY);
+  // Written by the thread config-sync.
+  private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
 
-  /** Products whose initial content is known. */
-  private Set<String> known = Set.of();
+  /** Why products could not be read at the last refresh, which is logged once. */
+  private Set<String> loggedProblems = Set.of();
 
-  private Set<String> problems = Set.of();
   private long nextRefresh;
   private long nextCount;
-  private long nextTagCheck;
-  private volatile boolean ownsTag;
-  private String tagProblem = "";
 
   /**
    * Creates a synchronisation that starts with the first pass of discovery.
@@ -153,7 +143,8 @@ public final class ConfigSync
     this.log = log;
     this.index = index;
     PeerSecret secret = settings.secret().orElse(null);
-    this.faults = new ConfigProblems(replica, index, nanoTime);
+    this.tag = new PeerPortTag(client, nanoTime.getAsLong(), log);
+    this.faults = new ConfigProblems(replica, index, tag::problem, nanoTime);
     this.fetcher =
         secret == null
             ? null
@@ -174,7 +165,6 @@ public final class ConfigSync
     this.leftProducts = new LeftProducts(replica.store(), files, confDir, log);
     this.nextRefresh = nanoTime.getAsLong();
     this.nextCount = nextRefresh;
-    this.nextTagCheck = nextRefresh;
     replica.addListener(this);
     replica.useIndex(index);
   }
@@ -218,7 +208,7 @@ public final class ConfigSync
   public void received(Key key, Version version) {
     enqueue(
         () -> {
-          if (products.contains(key.product())) {
+          if (replica.shared().contains(key.product())) {
             // Another process may have stored it already: a forked one, or a command.
             refresh(key);
             convergence.updateReceived(key.product(), key.name(), version, nanoTime.getAsLong());
@@ -268,8 +258,7 @@ public final class ConfigSync
 
   @Override
   public void requireSendable(Update update) {
-    Publisher.Message unused =
-        network.ofStores.messageOf(update, network.agentName, server != null);
+    Publisher.Message unused = network.ofStores.messageOf(update, snapshot.self(), server != null);
   }
 
   @Override
@@ -300,10 +289,7 @@ public final class ConfigSync
   /** Does what is due, and returns the nanoseconds until the next call. */
   private long step() throws InterruptedException {
     if (closing) {
-      if (ownsTag) {
-        ownsTag = false;
-        boolean unused = setTag(TagChange.none().delete(PeerFetcher.TAG));
-      }
+      tag.withdraw();
       ended.countDown();
       return WorkerThread.NEVER;
     }
@@ -349,7 +335,6 @@ public final class ConfigSync
   private void follow(Snapshot current, @Nullable Member self, int nodes, boolean healed)
       throws InterruptedException {
     long now = nanoTime.getAsLong();
-    network.agentName = current.self();
     convergence.fleet(nodes);
     snapshot = current;
     subscribe(now);
@@ -360,7 +345,7 @@ public final class ConfigSync
       convergence.compareSoon(now);
     }
     if (server != null && self != null) { // Last, because others may ask at once.
-      announcePort(server.address(), self, now);
+      tag.announce(server.address(), self, now);
     }
   }
 
@@ -368,101 +353,34 @@ public final class ConfigSync
     // Nodes that join a product may need the copy of one that leaves it at the same time.
     Set<String> all = new HashSet<>(leftProducts.held());
     all.addAll(replica.withKept(snapshot.subscription().products()));
-    if (!all.equals(products)) {
-      products.stream().filter(product -> !all.contains(product)).forEach(faults::left);
-      products = all;
+    Set<String> before = replica.shared();
+    if (!all.equals(before)) {
+      before.stream().filter(product -> !all.contains(product)).forEach(faults::forget);
       replica.share(all);
-      if (server != null) {
-        server.products(all);
-      }
       convergence.subscribe(all, now);
       refreshNow = true;
     }
   }
 
-  /**
-   * Sets the tag that announces the peer port, if it is missing: after a start, and after a restart
-   * or reload of the agent. If another process of this node serves its own port, the tag stays, and
-   * the digests of this process have no name, so that nobody asks the wrong one.
-   */
-  private void announcePort(InetSocketAddress port, Member self, long now) {
-    String tag = self.tag(PeerFetcher.TAG);
-    String value = Integer.toString(port.getPort());
-    if (tag.equals(value)) {
-      ownsTag = true;
-      tagProblem("");
-      return;
-    }
-    if (now - nextTagCheck < 0) {
-      return;
-    }
-    nextTagCheck = now + TAG_RETRY.toNanos();
-    InetAddress address = self.addr();
-    InetSocketAddress other = PeerFetcher.address(self);
-    ownsTag = false;
-    // The tag of the first format has the address of this port, too.
-    if (other != null && other.getPort() != port.getPort() && answers(other)) {
-      tagProblem(
-          "another serf-handler of this node serves the peer port %s, so other nodes cannot fetch from this one. Run only one with peer.listen; a store can be followed by serf-handler agent, too"
-              .formatted(tag));
-      return;
-    }
-    InetAddress listening = port.getAddress();
-    if (address != null && !listening.isAnyLocalAddress() && !listening.equals(address)) {
-      tagProblem(
-          "other nodes cannot reach the peer port: it listens on %1$s, and Serf announces this node at %2$s; set peer.listen to %2$s or 0.0.0.0"
-              .formatted(listening.getHostAddress(), address.getHostAddress()));
-    }
-    ownsTag = setTag(TagChange.none().set(PeerFetcher.TAG, value));
-  }
-
-  private static boolean answers(InetSocketAddress port) {
-    try (Socket socket = new Socket()) {
-      socket.connect(port, 1000);
-      return true;
-    } catch (IOException e) {
-      return false;
-    }
-  }
-
-  private boolean setTag(TagChange change) {
-    try {
-      client.setTags(change);
-      return true;
-    } catch (SerfException e) {
-      tagProblem("cannot change the tag " + PeerFetcher.TAG + " of this node: " + e.getMessage());
-      return false;
-    }
-  }
-
-  private void tagProblem(String problem) {
-    if (!problem.isEmpty()) {
-      log.log(problem.equals(tagProblem) || closing ? Level.DEBUG : Level.WARNING, problem);
-    }
-    tagProblem = problem;
-    faults.peerPort(problem);
-  }
-
   /** Reads what changed in the directories of all products. */
   private void refreshAll(long now) throws InterruptedException {
     refreshNow = false;
-    ConfigIndex.Refreshed refreshed = index.refresh(products);
+    Set<String> readBefore = index.products();
+    ConfigIndex.Refreshed refreshed = index.refresh(replica.shared());
     for (ConfigIndex.Change change : refreshed.changes()) {
-      apply(change, now);
+      apply(change, !readBefore.contains(change.key().product()), now);
     }
     refreshed.rewritten().forEach(this::rewritten);
     Set<String> found = Set.copyOf(refreshed.problems());
     for (String problem : found) {
-      log.log(problems.contains(problem) ? Level.DEBUG : Level.WARNING, problem);
+      log.log(loggedProblems.contains(problem) ? Level.DEBUG : Level.WARNING, problem);
     }
-    problems = found;
-    products.forEach(product -> faults.read(product, index.problem(product)));
-    known = products;
+    loggedProblems = found;
     outOfSync = convergence.outOfSync();
     outOfSync.forEach(
         (product, isOutOfSync) -> {
           if (!isOutOfSync) {
-            faults.inSync(product);
+            faults.forget(product);
           }
         });
     if (now - nextCount >= 0) {
@@ -520,14 +438,19 @@ public final class ConfigSync
     try {
       Optional<ConfigIndex.Change> change = index.refresh(key);
       if (change.isPresent()) {
-        apply(change.get(), nanoTime.getAsLong());
+        apply(change.get(), /* isInitial= */ false, nanoTime.getAsLong());
       }
     } catch (RejectedException | StoreException e) {
       log.log(Level.DEBUG, String.valueOf(e.getMessage())); // refreshAll() tries again.
     }
   }
 
-  private void apply(ConfigIndex.Change change, long now) {
+  /**
+   * Passes on what the index has found.
+   *
+   * @param isInitial whether its product is read for the first time, so that nothing has changed
+   */
+  private void apply(ConfigIndex.Change change, boolean isInitial, long now) {
     String product = change.key().product();
     String key = change.key().name();
     Optional<Version> revision = change.now().flatMap(KeyState::version);
@@ -546,9 +469,7 @@ public final class ConfigSync
             || (isEdited(change.before()) && !isEdited);
     if (isEdited) {
       replica.edited(change.key());
-    } else if (written.isPresent()
-        && (isOther || !written.equals(before))
-        && known.contains(product)) {
+    } else if (written.isPresent() && (isOther || !written.equals(before)) && !isInitial) {
       if (before.isPresent() && !isOther && written.get().hasContentOf(before.get())) {
         replica.renewed(change.key(), written.get());
       } else {
@@ -614,7 +535,6 @@ public final class ConfigSync
     private final Publisher publisher;
     private final Publisher ofStores;
     private final Set<String> loggedOnce = new HashSet<>();
-    private volatile String agentName = "";
     private boolean failing;
 
     Network(Publisher.Limits limits) {
@@ -637,7 +557,7 @@ public final class ConfigSync
               boolean fromStore = replica.store().history(place).get(0).isFromStore();
               Publisher used = fromStore ? ofStores : publisher;
               try {
-                Publisher.Way way = used.send(update.get(), agentName, ownsTag).way();
+                Publisher.Way way = used.send(update.get(), snapshot.self(), tag.isOwn()).way();
                 log.log(Level.DEBUG, update.get() + " sent: " + way);
                 faults.sent(place, "");
               } catch (TooLongException e) {
@@ -680,7 +600,7 @@ public final class ConfigSync
 
     @Override
     public String self() {
-      return ownsTag ? agentName : "";
+      return tag.isOwn() ? snapshot.self() : "";
     }
 
     @Override

@@ -51,7 +51,6 @@ final class PeerServer implements AutoCloseable {
   private final Logger log;
   private final HttpServer http;
   private final InetSocketAddress address;
-  private volatile Set<String> products = Set.of();
 
   @GuardedBy("this")
   private final Set<InetAddress> rejectedClients = new HashSet<>();
@@ -96,11 +95,6 @@ final class PeerServer implements AutoCloseable {
               .formatted(PeerClient.text(address), e.getMessage()),
           e);
     }
-  }
-
-  /** Sets the products that this node sends. */
-  void products(Set<String> names) {
-    products = Set.copyOf(names);
   }
 
   /** Returns the address of the port, also after its end. */
@@ -197,7 +191,7 @@ final class PeerServer implements AutoCloseable {
   }
 
   private void requireProduct(String product) {
-    if (!products.contains(product)) {
+    if (!replica.shared().contains(product)) {
       throw new PeerException(FirstPeerFormat.NO_PRODUCT, null);
     }
   }

@@ -29,12 +29,13 @@ class ConfigProblemsTest {
 
   private PeerNode node;
   private long now;
+  private String peerPort = "";
   private ConfigProblems problems;
 
   @BeforeEach
   void start() throws InterruptedException {
     node = new PeerNode(folder, UpdateValidator.ACCEPT_ALL);
-    problems = new ConfigProblems(node.replica, node.index, () -> now);
+    problems = new ConfigProblems(node.replica, node.index, () -> peerPort, () -> now);
     refresh();
   }
 
@@ -107,7 +108,7 @@ class ConfigProblemsTest {
     node.store(PeerNode.update("db", 1, 1));
     Replica replica =
         new Replica(node.replica.store(), Trust.EVERYONE, update -> Optional.of("/ needs host"));
-    problems = new ConfigProblems(replica, node.index, () -> now);
+    problems = new ConfigProblems(replica, node.index, () -> peerPort, () -> now);
     assertThatThrownBy(() -> replica.apply(PeerNode.update("db", 2, 1), "event"))
         .isInstanceOf(RejectedException.class);
     assertThat(all())
@@ -121,7 +122,7 @@ class ConfigProblemsTest {
   void namesAVersionThatIsNotTrustedWhileItComes() throws Exception {
     Trust trust = Trust.of(List.of(SigningKey.generate("ops").publicKey()));
     Replica replica = new Replica(node.replica.store(), trust, UpdateValidator.ACCEPT_ALL);
-    problems = new ConfigProblems(replica, node.index, () -> now);
+    problems = new ConfigProblems(replica, node.index, () -> peerPort, () -> now);
     assertThat(all()).isEmpty();
     for (int i = 0; i < 3; i++) {
       assertThatThrownBy(() -> replica.apply(PeerNode.update("db", 1, 1), "event"))
@@ -142,7 +143,7 @@ class ConfigProblemsTest {
     SigningKey.Pair pair = SigningKey.generate("ops");
     Trust trust = Trust.of(List.of(pair.publicKey()));
     Replica replica = new Replica(node.replica.store(), trust, UpdateValidator.ACCEPT_ALL);
-    problems = new ConfigProblems(replica, node.index, () -> now);
+    problems = new ConfigProblems(replica, node.index, () -> peerPort, () -> now);
     assertThatThrownBy(() -> replica.apply(PeerNode.update("db", 1, 1), "event"))
         .isInstanceOf(RejectedException.class);
     assertThat(all()).hasSize(1);
@@ -155,7 +156,7 @@ class ConfigProblemsTest {
   void forgetsWhatIsInSyncAgain() throws Exception {
     problems.compared("shop", "request rejected");
     problems.sent(new Key("shop", "big"), "too long for gossip");
-    problems.peerPort("another process serves it");
+    peerPort = "another process serves it";
     problems.limit(Optional.of("9000 of 10000"));
     assertThat(all())
         .containsExactly(
@@ -165,13 +166,22 @@ class ConfigProblemsTest {
             "there are nearly too many keys: 9000 of 10000");
     node.store(PeerNode.update("a", 1, 1));
     assertThat(all()).contains("the configuration of shop may be incomplete: request rejected");
-    problems.inSync("shop");
-    problems.peerPort("");
+    problems.forget("shop");
+    peerPort = "";
     problems.limit(Optional.empty());
     assertThat(all()).isEmpty();
-    problems.read("shop", "permission denied");
-    assertThat(all()).containsExactly("the configuration of shop is unreadable: permission denied");
-    problems.left("shop");
+  }
+
+  @Test
+  void namesAProductThatCannotBeReadUntilTheNodeLeavesIt() throws Exception {
+    Files.createSymbolicLink(folder.resolve("shop"), Files.createDirectory(folder.resolve("else")));
+    refresh();
+    assertThat(all())
+        .singleElement()
+        .asString()
+        .startsWith("the configuration of shop is unreadable: ")
+        .contains("link");
+    var unused = node.index.refresh(Set.of());
     assertThat(all()).isEmpty();
   }
 }

@@ -137,7 +137,7 @@ class EarlierMessagesTest {
     int requests = 0;
     InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     try (PeerServer server = new PeerServer(any, SECRET, peer.replica, peer.index, peer.log)) {
-      server.products(Set.of("shop"));
+      peer.replica.share(Set.of("shop"));
       URI port = URI.create("http://" + PeerClient.text(server.address()) + PeerClient.PATH);
       for (int i = 0; i < lines.size(); i++) {
         if (lines.get(i).kind.equals("peer-request")) {

@@ -62,7 +62,7 @@ final class PeerNode {
   PeerServer serve() {
     InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     PeerServer server = new PeerServer(any, SECRET, replica, index, log);
-    server.products(Set.of("shop"));
+    replica.share(Set.of("shop"));
     return server;
   }
 
