@@ -1,5 +1,6 @@
 package io.github.serfhandler.fleet;
 
+import org.jspecify.annotations.Nullable;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
@@ -36,13 +37,46 @@ public final class ReasonQueries implements AutoCloseable {
   private static final long FIRST_PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
   private static final long MAX_PAUSE_NANOS = Duration.ofHours(1).toNanos();
 
-  /**
-   * The last query to a node. Immutable.
-   *
-   * @param down its tag {@code down} then
-   * @param pause the time until it is asked again if it did not answer
-   */
-  private record Query(String down, long sentAt, long pause) {}
+  /** A node with services that are down. It is forgotten when its tag {@code down} changes. */
+  private static final class Asked {
+    final String down;
+
+    /** Whether it must be asked. */
+    boolean isWaiting;
+
+    /** When it was asked last; null before the first time. */
+    @Nullable Long askedAt;
+
+    /** The time from then until it is asked again if it may answer something else. */
+    long pause;
+
+    /** Its last answer; null before the first. */
+    @Nullable Map<String, String> reasons;
+
+    Asked(String down) {
+      this.down = down;
+    }
+
+    /**
+     * Returns whether it is worth a question: the first one, or a later one if it has given no
+     * reason, or an instance is to return and may fail.
+     */
+    boolean isDue(long now) {
+      boolean mayChange =
+          reasons == null
+              || reasons.isEmpty()
+              || reasons.values().stream().anyMatch(DownReasons::isPlanned);
+      return askedAt == null || (mayChange && now - askedAt >= pause);
+    }
+
+    /** Takes the result of a question; null for no answer. */
+    void answered(@Nullable Map<String, String> answer, long now) {
+      isWaiting = false;
+      pause = askedAt == null ? FIRST_PAUSE_NANOS : Math.min(2 * pause, MAX_PAUSE_NANOS);
+      askedAt = now;
+      reasons = answer == null ? reasons : answer;
+    }
+  }
 
   private final Supplier<SerfClient> agent;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -56,15 +90,8 @@ public final class ReasonQueries implements AutoCloseable {
   @GuardedBy("this")
   private Catalog catalog = Catalog.EMPTY;
 
-  /** The tag {@code down} of the nodes that must be asked, by name. */
   @GuardedBy("this")
-  private final Map<String, String> waiting = new HashMap<>();
-
-  @GuardedBy("this")
-  private final Map<String, Query> asked = new HashMap<>();
-
-  @GuardedBy("this")
-  private final Map<String, Map<String, String>> reasons = new HashMap<>();
+  private final Map<String, Asked> asked = new HashMap<>();
 
   /** When the next query is sent. */
   @GuardedBy("this")
@@ -98,9 +125,14 @@ public final class ReasonQueries implements AutoCloseable {
   /** Returns the reasons for the state of the nodes in a catalog, as far as they are known. */
   public synchronized DownReasons reasons(Catalog latest) {
     catalog = latest;
-    waiting.entrySet().removeIf(node -> !node.getValue().equals(down(latest, node.getKey())));
     asked.entrySet().removeIf(node -> !node.getValue().down.equals(down(latest, node.getKey())));
-    reasons.keySet().retainAll(asked.keySet());
+    Map<String, Map<String, String>> reasons = new HashMap<>();
+    asked.forEach(
+        (name, node) -> {
+          if (node.reasons != null) {
+            reasons.put(name, node.reasons);
+          }
+        });
     return new DownReasons(reasons);
   }
 
@@ -114,14 +146,12 @@ public final class ReasonQueries implements AutoCloseable {
    * @param isUrgent whether a person waits for it, and not a program
    */
   public synchronized void request(Collection<String> nodes, boolean isUrgent) {
-    boolean isFirst = waiting.isEmpty();
-    for (String node : nodes) {
-      Query last = asked.get(node);
-      if (last == null || (mayChange(node) && nanoTime.getAsLong() - last.sentAt >= last.pause)) {
-        waiting.put(node, down(catalog, node));
-      }
+    boolean isFirst = waiting().isEmpty();
+    for (String name : nodes) {
+      Asked node = asked.computeIfAbsent(name, first -> new Asked(down(catalog, name)));
+      node.isWaiting |= node.isDue(nanoTime.getAsLong());
     }
-    if (waiting.isEmpty() || !(isFirst || isUrgent)) {
+    if (waiting().isEmpty() || !(isFirst || isUrgent)) {
       return;
     }
     due = nanoTime.getAsLong() + (isUrgent ? 0 : randomDelay(catalog.nodes().size()));
@@ -133,16 +163,11 @@ public final class ReasonQueries implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns whether a node may answer something else now: it has given no reason, or an instance is
-   * to return and may fail.
-   */
   @GuardedBy("this")
-  private boolean mayChange(String node) {
-    Map<String, String> known = reasons.get(node);
-    return known == null
-        || known.isEmpty()
-        || known.values().stream().anyMatch(DownReasons::isPlanned);
+  private Map<String, Asked> waiting() {
+    Map<String, Asked> waiting = new HashMap<>(asked);
+    waiting.values().removeIf(node -> !node.isWaiting);
+    return waiting;
   }
 
   /** Returns how long a program's query waits at most in a cluster, in nanoseconds. */
@@ -174,9 +199,9 @@ public final class ReasonQueries implements AutoCloseable {
   }
 
   private long ask() throws InterruptedException {
-    Map<String, String> nodes;
+    Map<String, Asked> nodes;
     synchronized (this) {
-      nodes = Map.copyOf(waiting);
+      nodes = waiting();
       long remaining = due - nanoTime.getAsLong();
       if (nodes.isEmpty() || remaining > 0) {
         return nodes.isEmpty() ? WorkerThread.NEVER : remaining;
@@ -190,19 +215,11 @@ public final class ReasonQueries implements AutoCloseable {
       return RETRY_NANOS;
     }
     synchronized (this) {
-      waiting.entrySet().removeAll(nodes.entrySet());
-      nodes.forEach(this::setAsked);
-      reasons.putAll(answers.byNode());
+      long now = nanoTime.getAsLong();
+      nodes.forEach((name, node) -> node.answered(answers.byNode().get(name), now));
     }
     listeners.forEach(Runnable::run);
     return 0; // Others may be waiting by now.
-  }
-
-  @GuardedBy("this")
-  private void setAsked(String node, String down) {
-    Query last = asked.get(node);
-    long pause = last == null ? FIRST_PAUSE_NANOS : Math.min(2 * last.pause, MAX_PAUSE_NANOS);
-    asked.put(node, new Query(down, nanoTime.getAsLong(), pause));
   }
 
   /** Ends the thread. */

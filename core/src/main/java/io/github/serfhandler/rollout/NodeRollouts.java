@@ -91,9 +91,6 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   private static final class KeyRollout {
     final NodeTurn turn;
 
-    /** Whether other keys go from node to node with it, see {@link JointUpdate}. */
-    boolean isJoint;
-
     /** The last change of the key; null before the first, and once it works after a return. */
     NodeEffects.@Nullable Change change;
 
@@ -277,18 +274,10 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     synchronized (this) {
       boolean isFull = keys.size() >= MAX_KEYS;
       keys.values().removeIf(one -> isFull && one.turn.lent() == null);
-      answer =
-          JointUpdate.isKey(query.key())
-              ? answerJointly(query, self)
-              : answer(query, place(self, query, Set.of(query.key())), Set.of(query.key()), -1);
+      answer = answer(withKeptContent(query), self);
     }
     worker.signal();
     return answer == null ? new byte[0] : answer.payload();
-  }
-
-  /** Returns the place of this node, which is better if it can prove that one of the keys works. */
-  private String place(String self, TurnQuery query, Set<Key> together) {
-    return Window.position(self, query.key(), together.stream().anyMatch(effects::proves));
   }
 
   @GuardedBy("this")
@@ -297,35 +286,44 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   }
 
   /**
-   * Answers a message about several keys, see {@link JointUpdate}. Only some messages have their
-   * content, so this node keeps it until the publisher is silent.
+   * Returns a message about several keys with its content, if this node has got that. Only some
+   * messages have it, so this node keeps it until the publisher is silent.
    */
   @GuardedBy("this")
-  private @Nullable TurnAnswer answerJointly(TurnQuery query, String self)
-      throws InterruptedException {
-    KeyRollout joint = rollout(query.key());
-    joint.offeredAt = nanoTime.getAsLong();
-    Optional<JsonObject> content = replica.store().content(query.key(), query.version());
-    if (content.isEmpty() && query.content().isPresent()) {
-      content = query.content();
+  private TurnQuery withKeptContent(TurnQuery query) throws InterruptedException {
+    if (!ChangeSet.isSeveral(query.key())) {
+      return query;
+    }
+    KeyRollout set = rollout(query.key());
+    set.offeredAt = nanoTime.getAsLong();
+    Optional<JsonObject> kept = replica.store().content(query.key(), query.version());
+    if (kept.isEmpty() && query.content().isEmpty()) {
+      return query;
+    } else if (kept.isEmpty()) {
       replica.store().offer(query.update());
     }
-    if (content.isEmpty()) { // This node has none of the versions.
-      String place = place(self, query, Set.of());
+    set.fetchProblem = "";
+    return kept.map(query::withContent).orElse(query);
+  }
+
+  /** Answers a message for each key of its {@link ChangeSet}; null if nobody needs an answer. */
+  @GuardedBy("this")
+  private @Nullable TurnAnswer answer(TurnQuery query, String self) throws InterruptedException {
+    List<TurnQuery> parts = query.parts();
+    Set<Key> together = parts.stream().map(TurnQuery::key).collect(Collectors.toSet());
+    // Its place is better if this node can prove that one of the keys works.
+    String place = Window.position(self, query.key(), together.stream().anyMatch(effects::proves));
+    if (parts.isEmpty()) { // This node has none of the versions.
       return query.isOffered()
-          ? fetch(joint, query, place)
+          ? fetch(rollout(query.key()), query, place)
           : new TurnAnswer(State.READY, place.startsWith(Window.FIRST), 0, -1, "");
     }
-    joint.fetchProblem = "";
-    List<Update> parts = JointUpdate.parts(query.key(), query.version().number(), content.get());
-    Set<Key> together = parts.stream().map(Update::key).collect(Collectors.toSet());
-    String place = place(self, query, together);
     long ended = RolloutEnd.last(replica.store(), query.key(), query.version());
     Map<String, TurnAnswer> answers = new TreeMap<>();
-    for (Update part : parts) {
-      TurnAnswer answer = answer(query.about(part), place, together, ended);
+    for (TurnQuery part : parts) {
+      TurnAnswer answer = answer(part, place, together, ended);
       if (answer != null) {
-        answers.put(part.key().name(), answer);
+        answers.put(parts.size() == 1 ? "" : part.key().name(), answer);
       }
     }
     return answers.isEmpty() ? null : TurnAnswer.join(answers);
@@ -335,7 +333,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
    * Answers a message about a key.
    *
    * @param together the keys that go from node to node with it
-   * @param ended the last number with which they were taken back together; -1 if they were not
+   * @param ended the last number with which they were taken back as a set; -1 if they were not
    */
   @GuardedBy("this")
   private @Nullable TurnAnswer answer(TurnQuery query, String place, Set<Key> together, long ended)
@@ -343,7 +341,6 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     KeyRollout known = rollout(query.key());
     known.turn.ended(
         Math.max(ended, RolloutEnd.last(replica.store(), query.key(), query.version())));
-    known.isJoint = together.size() > 1;
     Version published = published(query.key());
     boolean isKnown = known.turn.isLent() || known.turn.hasFailed(query.version());
     String other = isKnown ? "" : other(query, together);
@@ -360,12 +357,12 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       Optional<JsonObject> content = replica.store().content(query.key(), query.version());
       if (content.isPresent()) {
         known.fetchProblem = "";
-        answer = hear(known, query.withContent(content.get()), published, place);
+        answer = hear(known, query.withContent(content.get()), published, place, together);
       } else {
         answer = fetch(known, query, place);
       }
     } else {
-      answer = hear(known, query, published, place);
+      answer = hear(known, query, published, place, together);
     }
     // New keys of a store can go out at once, one after the other.
     if (isFirst(query) && answer != null && answer.state() == State.READY && !answer.isNew()) {
@@ -410,7 +407,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   }
 
   private @Nullable TurnAnswer hear(
-      KeyRollout known, TurnQuery query, @Nullable Version published, String place)
+      KeyRollout known, TurnQuery query, @Nullable Version published, String place, Set<Key> together)
       throws InterruptedException {
     Action action =
         known.turn.heard(query, published, place, rejection(known, query), nanoTime.getAsLong());
@@ -420,7 +417,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       String reason = "it has just started, and asks the other nodes what they have";
       return new TurnAnswer(State.FETCHING, place.startsWith(Window.FIRST), 0, -1, reason);
     } else if (action == Action.TAKE) {
-      take(known, query);
+      take(known, query, together);
     } else if (action == Action.GIVE_BACK) {
       giveBack(query.key(), known);
     }
@@ -461,13 +458,13 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     return query.version().equals(known.checked) ? known.rejection : "";
   }
 
-  private void take(KeyRollout known, TurnQuery query) throws InterruptedException {
+  private void take(KeyRollout known, TurnQuery query, Set<Key> together) throws InterruptedException {
     Key key = query.key();
     NodeEffects.Change change = effects.before(key);
     try {
       replica.lend(query.update(), known.turn.next(query).after(change.brokenBefore()));
       known.change = change;
-      known.turn.taken(query, known.isJoint, nanoTime.getAsLong());
+      known.turn.taken(query, together.size() > 1, nanoTime.getAsLong());
       log.log(
           Level.INFO,
           "%s %s is in use here before it is published, in turn %d, from %s"

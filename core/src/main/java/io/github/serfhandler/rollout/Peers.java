@@ -1,5 +1,6 @@
 package io.github.serfhandler.rollout;
 
+import java.util.Objects;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.rollout.Rollout.Member;
 import io.github.serfhandler.rollout.TurnAnswer.State;
@@ -114,6 +115,11 @@ final class Peers {
   /** Returns a node; null if it does not belong to the product. */
   @Nullable Peer get(String name) {
     return all.get(name);
+  }
+
+  /** Returns the nodes at places that this has returned. */
+  List<Peer> at(List<Place> places) {
+    return places.stream().map(place -> Objects.requireNonNull(all.get(place.node()))).toList();
   }
 
   /** Returns the nodes that have not answered fewer questions than this. */

@@ -133,10 +133,36 @@ public final class Rollout {
     /** It has to be taken back from the next step on. */
     FAILED,
     RETURNING,
+    /** It has ended, and all nodes have given the version back. */
+    RETURNED,
     ENDED
   }
 
+  /** Who wants it, and what for. */
+  private enum Purpose {
+    COMMAND,
+    /** See {@link #ofStore}. */
+    STORE,
+    /** The same for a store that was not followed before. */
+    NEW_STORE,
+    /** See {@link #ofReturn}. */
+    RETURN
+  }
+
+  /**
+   * Why the version will not be published. Immutable.
+   *
+   * @param turn the node on which it did not work; null if it has not failed on one
+   * @param isNumberUsed see {@link Rollout#isNumberUsed}
+   */
+  private record Failure(End end, String reason, @Nullable FailedTurn turn, boolean isNumberUsed) {
+    Failure(End end, String reason) {
+      this(end, reason, null, false);
+    }
+  }
+
   private final Key key;
+  private final Purpose purpose;
   private final long soakSeconds;
   private final long timeoutNanos;
   private final Peers peers;
@@ -146,7 +172,10 @@ public final class Rollout {
   private int questions;
   private Window window = Window.QUESTION;
   private int turn;
-  private List<String> current = List.of();
+
+  /** The nodes of the turn that is on its way, forward or back, in their order. */
+  private List<Peer> current = List.of();
+
   private long startedAt;
 
   /** Since when the next turn could begin; null while the current one is on its way. */
@@ -160,24 +189,11 @@ public final class Rollout {
   /** The nodes of the next turn that were asked whether they are still there. */
   private List<Peer> quiet = List.of();
 
-  private @Nullable String failure;
-  private @Nullable End end;
-  private @Nullable FailedTurn failedTurn;
-  private boolean isNumberUsed;
+  /** Null as long as the version may be published. The first one counts. */
+  private @Nullable Failure failure;
 
   /** The nodes that have said that they work with the old version again. */
   private final List<String> returned = new ArrayList<>();
-
-  /** See {@link #isTakenBack}. */
-  private boolean isTakenBack;
-
-  /** Whether this only ends a rollout. */
-  private boolean isReturn;
-
-  /** Whether this is for a change in a store, see {@link #ofStore}. */
-  private boolean isOfStore;
-
-  private boolean isFirst;
 
   private int takeovers;
 
@@ -191,7 +207,12 @@ public final class Rollout {
    * @param timeout how long a node may take until all works
    */
   public Rollout(Key key, Duration soak, Duration timeout) {
+    this(key, Purpose.COMMAND, soak, timeout);
+  }
+
+  private Rollout(Key key, Purpose purpose, Duration soak, Duration timeout) {
     this.key = key;
+    this.purpose = purpose;
     this.peers = new Peers(key);
     this.soakSeconds = soak.toSeconds();
     this.timeoutNanos = timeout.toNanos();
@@ -202,9 +223,7 @@ public final class Rollout {
    * in turns.
    */
   public static Rollout ofReturn(Key key) {
-    Rollout rollout = new Rollout(key, Duration.ZERO, NodeTurn.SILENCE);
-    rollout.isReturn = true;
-    return rollout;
+    return new Rollout(key, Purpose.RETURN, Duration.ZERO, NodeTurn.SILENCE);
   }
 
   /**
@@ -215,16 +234,21 @@ public final class Rollout {
    * @param isFirst whether a new key never takes turns, because the store was not followed before
    */
   public static Rollout ofStore(Key key, Duration soak, Duration timeout, boolean isFirst) {
-    Rollout rollout = new Rollout(key, soak, timeout);
-    rollout.isOfStore = true;
-    rollout.isFirst = isFirst;
-    return rollout;
+    return new Rollout(key, isFirst ? Purpose.NEW_STORE : Purpose.STORE, soak, timeout);
+  }
+
+  private boolean isReturn() {
+    return purpose == Purpose.RETURN;
+  }
+
+  private boolean isOfStore() {
+    return purpose == Purpose.STORE || purpose == Purpose.NEW_STORE;
   }
 
   /** Takes the members that belong to the product, those that have failed included. */
   public void members(Collection<Member> members, long now) {
     peers.update(members, now);
-    current = current.stream().filter(node -> peers.get(node) != null).toList();
+    current = current.stream().filter(peer -> peers.get(peer.name) != null).toList();
   }
 
   /** Takes the answer of a node. */
@@ -244,7 +268,7 @@ public final class Rollout {
     }
     peer.isOffered |=
         answer.state() == State.LENT
-            || (isReturn && (answer.state() == State.BUSY || isGoingBack(answer)));
+            || (isReturn() && (answer.state() == State.BUSY || isGoingBack(answer)));
     turn = peer.isOffered ? Math.max(turn, answer.turn()) : turn;
     if (phase == Phase.LENDING) {
       switch (answer.state()) {
@@ -268,7 +292,7 @@ public final class Rollout {
         case READY -> {
           if (isFaulty(answer)) {
             fail(End.FAILED, describeFault(node, answer));
-          } else if (!current.contains(node)) {
+          } else if (!current.contains(peer)) {
             peer.isOffered = false; // It has lost its disk since its turn, and gets another one.
           }
         }
@@ -283,7 +307,7 @@ public final class Rollout {
   }
 
   private boolean isFaulty(TurnAnswer answer) {
-    return isOfStore && answer.isFaulty();
+    return isOfStore() && answer.isFaulty();
   }
 
   private static String describeFault(String node, TurnAnswer answer) {
@@ -293,16 +317,13 @@ public final class Rollout {
   }
 
   private void failed(End how, String node, String reason, String text) {
-    if (failure == null) {
-      int number =
-          turns.stream()
-              .filter(one -> one.nodes().contains(node))
-              .mapToInt(Turn::number)
-              .findAny()
-              .orElse(turn);
-      failedTurn = new FailedTurn(number, node, reason);
-    }
-    fail(how, text);
+    int number =
+        turns.stream()
+            .filter(one -> one.nodes().contains(node))
+            .mapToInt(Turn::number)
+            .findAny()
+            .orElse(turn);
+    fail(new Failure(how, text, new FailedTurn(number, node, reason), false));
   }
 
   private static String rejection(String node, TurnAnswer answer) {
@@ -315,8 +336,7 @@ public final class Rollout {
 
   /** Ends this without a message: the nodes listen to somebody else by now. */
   private void end(End how, String reason) {
-    failure = reason;
-    end = how;
+    failure = new Failure(how, reason);
     phase = Phase.ENDED;
   }
 
@@ -326,10 +346,11 @@ public final class Rollout {
   }
 
   private void fail(End how, String reason) {
-    if (failure == null) {
-      failure = reason;
-      end = how;
-    }
+    fail(new Failure(how, reason));
+  }
+
+  private void fail(Failure found) {
+    failure = failure == null ? found : failure;
     if (phase == Phase.ASKING || phase == Phase.LENDING) {
       phase = Phase.FAILED;
     }
@@ -337,17 +358,17 @@ public final class Rollout {
 
   /** Returns why the version will not be published; empty as long as it may be. */
   public Optional<String> failure() {
-    return Optional.ofNullable(failure);
+    return Optional.ofNullable(failure).map(Failure::reason);
   }
 
   /** Returns how it has ended, or will end; empty as long as the version may be published. */
   public Optional<End> end() {
-    return Optional.ofNullable(end);
+    return Optional.ofNullable(failure).map(Failure::end);
   }
 
   /** Returns the node on which the version did not work; empty if it has not failed on one. */
   public Optional<FailedTurn> failedTurn() {
-    return Optional.ofNullable(failedTurn);
+    return Optional.ofNullable(failure).map(Failure::turn);
   }
 
   /** Returns the nodes that have had the version and work with the old one again. */
@@ -357,7 +378,7 @@ public final class Rollout {
 
   /** Returns whether all nodes have given back what some may have had. */
   boolean isTakenBack() {
-    return isTakenBack;
+    return phase == Phase.RETURNED && (isReturn() || turn > 0);
   }
 
   /**
@@ -365,7 +386,7 @@ public final class Rollout {
    * a higher one.
    */
   public boolean isNumberUsed() {
-    return isNumberUsed;
+    return failure != null && failure.isNumberUsed;
   }
 
   /** Returns the turns that have worked. */
@@ -393,7 +414,7 @@ public final class Rollout {
 
   /** Returns the nodes of the turn that is on its way. */
   public List<String> current() {
-    return current;
+    return current.stream().map(peer -> peer.name).toList();
   }
 
   /** Returns how many turns there will be if all goes well; known with the first one. */
@@ -419,13 +440,13 @@ public final class Rollout {
   /** Returns what to do now. */
   public Step step(long now) {
     quiet = List.of();
-    if (isReturn && takeovers < TAKEOVERS) {
+    if (isReturn() && takeovers < TAKEOVERS) {
       takeovers++;
       return new Step(Kind.ASK, Window.TAKEOVER, 0, Set.of());
     }
     if (phase == Phase.ASKING) {
       List<Peer> open = peers.all().stream().filter(Peer::isOpen).toList();
-      boolean isBusy = !isReturn && open.stream().anyMatch(Peer::takesPart);
+      boolean isBusy = !isReturn() && open.stream().anyMatch(Peer::takesPart);
       if ((questions == 0 && !peers.all().isEmpty())
           || (questions < (isBusy ? QUESTIONS_TO_SUCCEED : QUESTIONS) && !open.isEmpty())) {
         questions++;
@@ -433,7 +454,7 @@ public final class Rollout {
       }
       begin();
       if (phase == Phase.LENDING
-          && isOfStore
+          && isOfStore()
           && peers.participants().stream().allMatch(this::isUnused)) {
         phase = Phase.ENDED;
         return Step.of(Kind.PUBLISH);
@@ -454,9 +475,7 @@ public final class Rollout {
       if (!quiet.isEmpty()) {
         wasQuestion = true;
         Window both = new Window(window.after(), quiet.get(quiet.size() - 1).position, null);
-        peers.all().stream() // Somebody else may lead them by now.
-            .filter(peer -> current.contains(peer.name))
-            .forEach(quiet::add);
+        quiet.addAll(current); // Somebody else may lead them by now.
         return question(quiet, both);
       }
       if (isProven && !next(now)) {
@@ -477,14 +496,14 @@ public final class Rollout {
         return question(others);
       }
     }
-    return phase == Phase.ENDED
+    return phase == Phase.ENDED || phase == Phase.RETURNED
         ? Step.of(Kind.END)
-        : new Step(Kind.ASK, window, turn, Set.copyOf(current));
+        : new Step(Kind.ASK, window, turn, Set.copyOf(current()));
   }
 
   private boolean isUnused(Peer peer) {
     TurnAnswer answer = peer.answer;
-    return answer != null && answer.isNew() && !peer.isOffered && (isFirst || !answer.usesKey());
+    return answer != null && answer.isNew() && !peer.isOffered && (purpose == Purpose.NEW_STORE || !answer.usesKey());
   }
 
   /** Returns whether all have answered the last question before a turn, so that it can begin. */
@@ -514,7 +533,7 @@ public final class Rollout {
   private List<Peer> unheard() {
     List<Peer> open = new ArrayList<>(peers.silent(MAX_QUESTIONS));
     for (Peer peer : peers.all()) {
-      if (peer.isOffered && peer.isAlive && !current.contains(peer.name) && !isProven(peer)) {
+      if (peer.isOffered && peer.isAlive && !current.contains(peer) && !isProven(peer)) {
         open.add(peer);
       }
     }
@@ -529,8 +548,7 @@ public final class Rollout {
   private List<Peer> quiet(long since) {
     List<Peer> quiet = new ArrayList<>();
     boolean isChanged = false;
-    for (Place place : peers.choose()) {
-      Peer peer = Objects.requireNonNull(peers.get(place.node()));
+    for (Peer peer : peers.at(peers.choose())) {
       if (!peer.isFetching() && peer.heardAt - since < 0) {
         if (peer.questions < MAX_QUESTIONS) {
           quiet.add(peer);
@@ -545,46 +563,24 @@ public final class Rollout {
 
   /** Evaluates the first answers. */
   private void begin() {
-    if (isReturn) {
+    if (isReturn()) {
       phase = Phase.FAILED;
       return;
     }
     phase = Phase.LENDING;
-    end = End.NOT_NOW;
     for (Peer peer : peers.participants()) {
       TurnAnswer answer = peer.answer;
       if (answer != null && isFaulty(answer)) {
-        isNumberUsed = false;
-        failure = null;
-        end = null;
         fail(End.FAILED, describeFault(peer.name, answer)); // Nobody may lead those that have it.
         return;
       }
-      if (answer != null && answer.state() == State.RETURNED) {
-        isNumberUsed = true;
-        failure = peer.name + " has given this version back";
-      } else if (answer != null
-          && (answer.state() == State.BUSY || answer.state() == State.OTHER)) {
-        failure = answer.reason();
-        end = End.BUSY;
-      } else if (answer != null && answer.state() == State.REJECTED) {
-        failure = rejection(peer.name, answer);
-      } else if (answer != null && peer.isFetching()) {
-        failure = describeFetching(peer.name, answer);
-      }
     }
-    if (failure == null) {
-      failure = peers.obstacle(/* isFinal= */ true).orElse(null);
-    }
-    if (failure == null && peers.participants().isEmpty()) {
-      failure = peers.all().isEmpty() ? "no node belongs to " + key.product() : "no node answers";
-    }
+    failure = refusal();
     if (failure != null) {
       // Whoever has lent it goes on, or the nodes give it back by themselves.
       phase = Phase.ENDED;
       return;
     }
-    end = null;
     List<Place> having = peers.places(peer -> peer.isOffered);
     String last = having.isEmpty() ? Window.FIRST : having.get(having.size() - 1).position();
     window = new Window(last, last, last);
@@ -593,6 +589,36 @@ public final class Rollout {
       // They would get the other keys only with the publication, all together.
       fail(End.BUSY, "some of the keys are on their way already");
     }
+  }
+
+  /** Returns why no turn may begin after the first answers; null if one may. */
+  private @Nullable Failure refusal() {
+    String reason = null;
+    End end = End.NOT_NOW;
+    boolean isNumberUsed = false;
+    for (Peer peer : peers.participants()) {
+      TurnAnswer answer = Objects.requireNonNull(peer.answer);
+      switch (answer.state()) {
+        case RETURNED -> {
+          isNumberUsed = true;
+          reason = peer.name + " has given this version back";
+        }
+        case BUSY, OTHER -> {
+          end = End.BUSY;
+          reason = answer.reason();
+        }
+        case REJECTED -> reason = rejection(peer.name, answer);
+        case FETCHING -> reason = describeFetching(peer.name, answer);
+        default -> {}
+      }
+    }
+    if (reason == null) {
+      reason = peers.obstacle(/* isFinal= */ true).orElse(null);
+    }
+    if (reason == null && peers.participants().isEmpty()) {
+      reason = peers.all().isEmpty() ? "no node belongs to " + key.product() : "no node answers";
+    }
+    return reason == null ? null : new Failure(end, reason, null, isNumberUsed);
   }
 
   private static boolean hasPart(Peer peer) {
@@ -652,7 +678,7 @@ public final class Rollout {
   /** Starts the next turn; returns false if all nodes have the version. */
   private boolean next(long now) {
     if (!current.isEmpty()) {
-      turns.add(new Turn(turn, current, now - startedAt, doubt()));
+      turns.add(new Turn(turn, current(), now - startedAt, doubt()));
       current = List.of();
     }
     provenAt = null;
@@ -664,22 +690,18 @@ public final class Rollout {
     window = new Window(peers.before(chosen.get(0)), until, later(until, window.keep()));
     turn++;
     startedAt = now;
-    current = chosen.stream().map(Place::node).toList();
-    for (String node : current) {
-      Peer peer = peers.get(node);
-      if (peer != null) {
-        peer.isOffered = true;
-        peer.heardAt = now;
-      }
+    current = peers.at(chosen);
+    for (Peer peer : current) {
+      peer.isOffered = true;
+      peer.heardAt = now;
     }
     return true;
   }
 
   private String doubt() {
-    for (String node : current) {
-      Peer peer = peers.get(node);
-      if (peer != null && peer.answer != null && !peer.answer.reason().isEmpty()) {
-        return "on %s, %s".formatted(node, peer.answer.reason());
+    for (Peer peer : current) {
+      if (peer.answer != null && !peer.answer.reason().isEmpty()) {
+        return "on %s, %s".formatted(peer.name, peer.answer.reason());
       }
     }
     return "";
@@ -697,19 +719,18 @@ public final class Rollout {
    */
   private List<Peer> takeBack(long now) {
     boolean isLate = isLate(startedAt, now);
-    for (String node : current) {
-      Peer peer = peers.get(node);
-      if (peer != null && peer.isOffered) {
+    for (Peer peer : current) {
+      if (peer.isOffered) {
         TurnAnswer answer = peer.heardAt > startedAt ? peer.answer : null;
         peer.isOffered = !isBack(answer);
         if (!peer.isOffered && answer != null && answer.state() == State.RETURNED) {
-          returned.add(node);
+          returned.add(peer.name);
         } else if (peer.isOffered && peer.isAlive && !isLate) {
           return List.of();
         }
       }
     }
-    peers.all().forEach(peer -> peer.isOffered &= !current.contains(peer.name));
+    current.forEach(peer -> peer.isOffered = false);
     List<Place> having = new ArrayList<>(peers.places(peer -> peer.isOffered));
     boolean hasBegun = !window.equals(Window.TAKEOVER);
     if (hasBegun || !having.isEmpty()) { // Who does not answer may have it as well.
@@ -718,8 +739,7 @@ public final class Rollout {
           .forEach(having::add);
     }
     if (having.isEmpty()) {
-      phase = Phase.ENDED;
-      isTakenBack = isReturn || turn > 0;
+      phase = Phase.RETURNED;
       return List.of();
     }
     having.sort(Peers.ORDER.reversed());
@@ -743,7 +763,7 @@ public final class Rollout {
     String keep =
         having.size() == chosen.size() ? Window.FIRST : having.get(chosen.size()).position();
     window = new Window(keep, chosen.get(0).position(), keep);
-    current = chosen.stream().map(Place::node).toList();
+    current = peers.at(chosen);
     startedAt = now;
     return List.of();
   }

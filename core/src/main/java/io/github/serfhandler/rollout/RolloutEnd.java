@@ -30,7 +30,7 @@ public final class RolloutEnd {
    * metadata of an instance, which no rule and no list of keys is about; no node has an empty name.
    */
   private static Key key(Key key, Version version) {
-    String subject = JointUpdate.isKey(key) ? version.sha256() : key.name();
+    String subject = ChangeSet.isSeveral(key) ? version.sha256() : key.name();
     return NodeMetadata.key(key.product(), "", subject);
   }
 

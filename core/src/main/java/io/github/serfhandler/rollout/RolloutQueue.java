@@ -1,5 +1,8 @@
 package io.github.serfhandler.rollout;
 
+import java.util.Collection;
+import java.util.Deque;
+import java.util.ArrayDeque;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfException;
@@ -33,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Only the last update of a key counts. If another one comes while a rollout of the key runs,
  * the nodes give the version back, and then the new one goes out.
  *
- * <p>Changes of a product that came together go from node to node together, see {@link
- * JointUpdate}: 50 keys are one restart of each program, not 50. If that does not work, each half
+ * <p>Changes of a product that came together go from node to node as one {@link
+ * ChangeSet}: 50 keys are one restart of each program, not 50. If that does not work, each half
  * of them is tried by itself, so that one wrong value does not hold up the others.
  */
 public final class RolloutQueue implements AutoCloseable {
@@ -50,21 +53,12 @@ public final class RolloutQueue implements AutoCloseable {
   /** A content that is not tried again. */
   private record Failed(Update update, String reason) {}
 
-  /**
-   * An update that waits for its rollout, or has one.
-   *
-   * @param group only updates with the same number go together; 0 before the first attempt
-   */
-  private record Wanted(Update update, boolean isFirst, int group, Owner owner) {
-    Wanted in(int next) {
-      return new Wanted(update, isFirst, next, owner);
-    }
-
+  /** An update that waits for its rollout, or has one. */
+  private record Wanted(Update update, boolean isFirst, Owner owner) {
     /** Returns whether both can go together. */
     boolean fits(Wanted other) {
       return update.key().product().equals(other.update.key().product())
-          && isFirst == other.isFirst
-          && group == other.group;
+          && isFirst == other.isFirst;
     }
   }
 
@@ -95,9 +89,9 @@ public final class RolloutQueue implements AutoCloseable {
   @GuardedBy("this")
   private long waitingSince;
 
-  /** The last number of a {@link Wanted#group}. */
+  /** The halves of sets that did not work, the next one first. They go before all others. */
   @GuardedBy("this")
-  private int lastGroup;
+  private final Deque<List<Wanted>> halves = new ArrayDeque<>();
 
   /** Only for the thread of the queue. */
   private @Nullable Running running;
@@ -130,7 +124,7 @@ public final class RolloutQueue implements AutoCloseable {
       }
       failed.remove(update.key());
       waitingSince = waiting.isEmpty() ? host.nanoTime() : waitingSince;
-      waiting.put(update.key(), new Wanted(update, isFirst, 0, owner));
+      waiting.put(update.key(), new Wanted(update, isFirst, owner));
     }
     worker.signal();
   }
@@ -159,8 +153,12 @@ public final class RolloutQueue implements AutoCloseable {
     return one.version().hasContentOf(other.version()) && one.order().equals(other.order());
   }
 
+  private synchronized boolean isWanted(Wanted wanted) {
+    return wanted.equals(waiting.get(wanted.update.key()));
+  }
+
   private synchronized boolean areWanted(List<Wanted> all) {
-    return waiting.values().containsAll(all);
+    return all.stream().allMatch(this::isWanted);
   }
 
   private synchronized boolean isEmpty() {
@@ -176,15 +174,28 @@ public final class RolloutQueue implements AutoCloseable {
     return replica.store().newest(wanted.update.key()).map(Version::deleted).orElse(true);
   }
 
+  /** Returns what is left of the next half; without one, all updates that wait. */
+  @GuardedBy("this")
+  private Collection<Wanted> candidates() {
+    while (!halves.isEmpty()) {
+      List<Wanted> left = halves.getFirst().stream().filter(this::isWanted).toList();
+      if (!left.isEmpty()) {
+        return left;
+      }
+      halves.removeFirst();
+    }
+    return waiting.values();
+  }
+
   /** Returns the first update, and those that can go from node to node with it. */
   private synchronized List<Wanted> next(int maxBytes) throws InterruptedException {
     List<Wanted> next = new ArrayList<>();
     int bytes = 0;
-    for (Wanted wanted : waiting.values()) {
+    for (Wanted wanted : candidates()) {
       // New keys may need no turns.
       if (next.isEmpty() || (wanted.fits(next.get(0)) && isNew(wanted) == isNew(next.get(0)))) {
         bytes += wanted.update.key().name().length() + wanted.update.fileBytes().length;
-        if (next.size() == JointUpdate.MAX_KEYS || (!next.isEmpty() && bytes > maxBytes)) {
+        if (next.size() == ChangeSet.MAX_KEYS || (!next.isEmpty() && bytes > maxBytes)) {
           return next;
         }
         next.add(wanted);
@@ -268,10 +279,7 @@ public final class RolloutQueue implements AutoCloseable {
     if (free.isEmpty()) {
       return null;
     }
-    Update update =
-        free.size() == 1
-            ? free.get(0).update.withNumber(number)
-            : JointUpdate.of(free.stream().map(Wanted::update).toList(), number);
+    Update update = new ChangeSet(free.stream().map(Wanted::update).toList()).asUpdate(number);
     return new Running(
         free,
         RolloutLead.ofStore(
@@ -310,33 +318,32 @@ public final class RolloutQueue implements AutoCloseable {
 
   private void end(Running now, End how, String reason) throws InterruptedException {
     running = null;
-    if (now.wanted.size() > 1) {
-      if (how == End.BUSY) {
-        for (Wanted wanted : now.wanted) {
-          if (remove(wanted)) {
-            wanted.owner.ended(wanted.update, how, reason);
-          }
-        }
-      } else if (areWanted(now.wanted)) { // Otherwise the store has other values by now.
-        split(now.wanted);
-      }
-    } else if (remove(now.wanted.get(0))) {
-      Update update = now.lead.update();
-      if (how == End.FAILED) {
-        synchronized (this) {
-          failed.put(update.key(), new Failed(update, reason));
+    if (now.wanted.size() > 1 && how != End.BUSY) {
+      halve(now.wanted);
+    } else {
+      long number = now.lead.update().version().number();
+      for (Wanted wanted : now.wanted) {
+        if (remove(wanted)) {
+          tell(wanted.owner, wanted.update.withNumber(number), how, reason);
         }
       }
-      now.wanted.get(0).owner.ended(update, how, reason);
     }
     withdraw(now.lead);
   }
 
-  private synchronized void split(List<Wanted> all) {
-    lastGroup += 2;
-    for (int i = 0; i < all.size(); i++) {
-      Wanted next = all.get(i).in(i < all.size() / 2 ? lastGroup - 1 : lastGroup);
-      waiting.put(next.update.key(), next);
+  private void tell(Owner owner, Update update, End how, String reason) throws InterruptedException {
+    if (how == End.FAILED) {
+      synchronized (this) {
+        failed.put(update.key(), new Failed(update, reason));
+      }
+    }
+    owner.ended(update, how, reason);
+  }
+
+  private synchronized void halve(List<Wanted> set) {
+    if (areWanted(set)) { // Otherwise the store has other values by now.
+      halves.addFirst(set.subList(set.size() / 2, set.size()));
+      halves.addFirst(set.subList(0, set.size() / 2));
     }
   }
 

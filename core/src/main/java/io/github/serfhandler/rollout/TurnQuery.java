@@ -1,5 +1,6 @@
 package io.github.serfhandler.rollout;
 
+import java.util.List;
 import io.github.serfhandler.config.ConfigEvent;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
@@ -97,8 +98,22 @@ public record TurnQuery(
         key, version, Optional.of(fetched), window, turn, from, publisher, timeout, having, nodes);
   }
 
-  /** Returns this message for one of several keys that it is about, see {@link JointUpdate}. */
-  TurnQuery about(Update part) {
+  /**
+   * Returns this message once for each key of its {@link ChangeSet}. One about several keys names
+   * them only in its content, so without that there are none.
+   *
+   * @throws RejectedException if the set is not valid
+   */
+  List<TurnQuery> parts() {
+    if (!ChangeSet.isSeveral(key)) {
+      return List.of(this);
+    }
+    return content.isEmpty()
+        ? List.of()
+        : ChangeSet.ofSeveral(update()).updates().stream().map(this::about).toList();
+  }
+
+  private TurnQuery about(Update part) {
     return new TurnQuery(
         part.key(),
         part.version(),
@@ -127,7 +142,7 @@ public record TurnQuery(
     JsonObject.Builder message =
         JsonObject.builder()
             .put("p", key.product())
-            .put("k", JointUpdate.isKey(key) ? JointUpdate.WIRE_NAME : key.name())
+            .put("k", ChangeSet.wireName(key))
             .put("v", version.number());
     if (content.isPresent()) {
       message.put("c", content.get());
@@ -165,10 +180,7 @@ public record TurnQuery(
   static Signed parse(byte[] payload) {
     try {
       JsonObject message = JsonValue.parseMessage(payload).asObject();
-      String product = message.required("p").asText();
-      String name = message.required("k").asText();
-      Key key =
-          name.equals(JointUpdate.WIRE_NAME) ? JointUpdate.key(product) : new Key(product, name);
+      Key key = ChangeSet.key(message.required("p").asText(), message.required("k").asText());
       long number = Update.number("v", message);
       Optional<JsonObject> content = message.member("c").map(JsonValue::asObject);
       Version version =

@@ -1,5 +1,8 @@
 package io.github.serfhandler.rollout;
 
+import org.jspecify.annotations.Nullable;
+import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.MemberStatus;
@@ -43,28 +46,57 @@ final class UsersProof {
   /** What a user has said of a node that did not work yet, and when. */
   private record Hint(String text, long time) {}
 
+  /** A node that has answered that it has the version. */
+  private static final class Trial {
+    final String node;
+
+    /** When it was asked for the first of these answers. */
+    final long lentAt;
+
+    /** Its answer of this round that all works, which waits for the users; else null. */
+    @Nullable TurnAnswer held;
+
+    /** Whether it has said in this round that the version still does not work. */
+    boolean isSlow;
+
+    /** Since when users are in doubt although it works for itself; null while they are not. */
+    @Nullable Long doubtedAt;
+
+    @Nullable Hint hint;
+
+    Trial(String node, long lentAt) {
+      this.node = node;
+      this.lentAt = lentAt;
+    }
+
+    /** Returns whether a doubt is about this node, and has begun since it has the version. */
+    boolean isAbout(Doubt doubt, long now) {
+      return doubt.node().equals(node)
+          && doubt.seconds() <= Duration.ofNanos(now - lentAt).toSeconds();
+    }
+
+    /** Returns an answer with what a user has just said, if the node has given the version back. */
+    TurnAnswer explain(TurnAnswer answer, long now) {
+      boolean hasFailed = answer.state() == State.RETURNED && answer.isFaulty();
+      return hasFailed && hint != null && now - hint.time <= SLOW_NANOS
+          ? answer.adding(hint.text)
+          : answer;
+    }
+  }
+
+  /** A node that may use services. */
+  private static final class User {
+    /** Its last answer; null before the first, and after it has failed or left. */
+    @Nullable List<Doubt> doubts;
+
+    /** How often it was asked since its last answer. */
+    int silences;
+  }
+
   private final Host host;
   private final long timeoutNanos;
-
-  /** When each node was asked that answered for the first time that it has the version. */
-  private final Map<String, Long> lentAt = new HashMap<>();
-
-  /** Since when users are in doubt about a node that works for itself. */
-  private final Map<String, Long> doubtedAt = new HashMap<>();
-
-  /** The last answer of each user. */
-  private final Map<String, List<Doubt>> doubts = new TreeMap<>();
-
-  /** How often each user was asked since its last answer. */
-  private final Map<String, Integer> silences = new HashMap<>();
-
-  /** The answers that wait for the users. */
-  private final Map<String, TurnAnswer> held = new HashMap<>();
-
-  /** The nodes that have said in this round that the version still does not work. */
-  private final Set<String> slow = new HashSet<>();
-
-  private final Map<String, Hint> hints = new HashMap<>();
+  private final Map<String, Trial> trials = new TreeMap<>();
+  private final Map<String, User> users = new TreeMap<>();
 
   /**
    * Creates it for one rollout.
@@ -83,71 +115,81 @@ final class UsersProof {
    */
   void answered(String node, TurnAnswer answer, long askedAt, Rollout rollout) {
     boolean isLent = answer.state() == State.LENT && rollout.failure().isEmpty();
-    if (isLent) {
-      lentAt.putIfAbsent(node, askedAt);
-    }
-    if (isLent && answer.worksFor(0)) {
-      held.put(node, answer);
+    Trial trial =
+        isLent ? trials.computeIfAbsent(node, name -> new Trial(name, askedAt)) : trials.get(node);
+    long now = host.nanoTime();
+    if (trial == null) {
+      rollout.answered(node, answer, now);
+    } else if (isLent && answer.worksFor(0)) {
+      trial.held = answer;
     } else {
-      held.remove(node);
-      doubtedAt.remove(node);
-      long now = host.nanoTime();
-      if (isLent && now - lentAt.getOrDefault(node, now) >= SLOW_NANOS) {
-        slow.add(node);
-      }
-      Hint hint = hints.get(node);
-      boolean isExplained =
-          hint != null
-              && now - hint.time <= SLOW_NANOS
-              && answer.state() == State.RETURNED
-              && answer.isFaulty();
-      rollout.answered(node, hint != null && isExplained ? answer.adding(hint.text) : answer, now);
+      trial.held = null;
+      trial.doubtedAt = null;
+      trial.isSlow |= isLent && now - trial.lentAt >= SLOW_NANOS;
+      rollout.answered(node, trial.explain(answer, now), now);
     }
   }
 
   /** Asks the users about the nodes that have said that all works, and passes the answers on. */
   void prove(Catalog members, Rollout rollout) {
-    Map<String, TurnAnswer> answers = Map.copyOf(held);
-    held.clear();
+    Map<Trial, TurnAnswer> held = new LinkedHashMap<>();
+    List<Trial> slow = new ArrayList<>();
     Map<String, Long> seconds = new HashMap<>();
-    answers.forEach(
-        (node, answer) -> {
-          if (members.node(node).filter(UsersProof::hasPort).isPresent()) {
-            seconds.put(node, answer.seconds() + 1);
-          }
-        });
+    for (Trial trial : trials.values()) {
+      boolean hasPort = members.node(trial.node).filter(UsersProof::hasPort).isPresent();
+      TurnAnswer answer = trial.held;
+      if (answer != null) {
+        held.put(trial, answer);
+      }
+      if (hasPort && answer != null) {
+        seconds.put(trial.node, answer.seconds() + 1);
+      } else if (hasPort && trial.isSlow) {
+        slow.add(trial);
+      }
+      trial.held = null;
+      trial.isSlow = false;
+    }
     boolean needsProof = !seconds.isEmpty();
-    slow.removeIf(node -> members.node(node).filter(UsersProof::hasPort).isEmpty());
-    slow.forEach(node -> seconds.putIfAbsent(node, ANY_AGE));
-    Set<String> users = seconds.isEmpty() ? Set.of() : alive(members);
-    if (!users.isEmpty()) {
-      ask(ReachQuery.of(seconds), users, members);
+    slow.forEach(trial -> seconds.put(trial.node, ANY_AGE));
+    Set<String> alive = seconds.isEmpty() ? Set.of() : alive(members);
+    if (!alive.isEmpty()) {
+      ask(ReachQuery.of(seconds), alive, members);
     }
     long now = host.nanoTime();
-    slow.forEach(node -> remember(node, now));
-    slow.clear();
-    answers.forEach(
-        (node, answer) -> {
-          String doubt = needsProof ? doubt(node, users, now, rollout) : "";
+    slow.forEach(trial -> remember(trial, now));
+    held.forEach(
+        (trial, answer) -> {
+          String doubt = needsProof ? doubt(trial, alive, now, rollout) : "";
           if (doubt.isEmpty()) {
-            doubtedAt.remove(node);
-          } else if (now - doubtedAt.computeIfAbsent(node, first -> now) > timeoutNanos) {
-            rollout.unreached(node, doubt);
+            trial.doubtedAt = null;
+          } else if (trial.doubtedAt == null) {
+            trial.doubtedAt = now;
+          } else if (now - trial.doubtedAt > timeoutNanos) {
+            rollout.unreached(trial.node, doubt);
           }
-          rollout.answered(node, doubt.isEmpty() ? answer : answer.pending(doubt), now);
+          rollout.answered(trial.node, doubt.isEmpty() ? answer : answer.pending(doubt), now);
         });
   }
 
-  private void remember(String node, long now) {
-    long lentFor = Duration.ofNanos(now - lentAt.getOrDefault(node, now)).toSeconds();
-    for (Map.Entry<String, List<Doubt>> user : doubts.entrySet()) {
-      for (Doubt doubt : user.getValue()) {
-        if (doubt.node().equals(node) && doubt.seconds() > 0 && doubt.seconds() <= lentFor) {
-          hints.put(node, new Hint(user.getKey() + " does not reach " + doubt.reason(), now));
-          return;
-        }
-      }
-    }
+  /** Returns what the users say of a node since it has the version, each with its text. */
+  private List<Map.Entry<Doubt, String>> doubts(Trial trial, long now) {
+    List<Map.Entry<Doubt, String>> found = new ArrayList<>();
+    users.forEach(
+        (name, user) -> {
+          for (Doubt doubt : user.doubts == null ? List.<Doubt>of() : user.doubts) {
+            if (trial.isAbout(doubt, now)) {
+              found.add(Map.entry(doubt, name + " does not reach " + doubt.reason()));
+            }
+          }
+        });
+    return found;
+  }
+
+  private void remember(Trial trial, long now) {
+    doubts(trial, now).stream()
+        .filter(doubt -> doubt.getKey().seconds() > 0)
+        .findFirst()
+        .ifPresent(doubt -> trial.hint = new Hint(doubt.getValue(), now));
   }
 
   private static Set<String> alive(Catalog members) {
@@ -161,46 +203,53 @@ final class UsersProof {
     return node.services().stream().anyMatch(service -> service.port() != 0);
   }
 
-  private void ask(ReachQuery query, Set<String> users, Catalog members) {
-    Set<String> expected = new HashSet<>(users);
-    expected.removeIf(
-        user -> silences.merge(user, 1, Integer::sum) > QUESTIONS && !doubts.containsKey(user));
+  private User user(String name) {
+    return users.computeIfAbsent(name, first -> new User());
+  }
+
+  private void ask(ReachQuery query, Set<String> alive, Catalog members) {
+    Set<String> expected = new HashSet<>();
+    for (String name : alive) {
+      User user = user(name);
+      user.silences++;
+      if (user.silences <= QUESTIONS || user.doubts != null) {
+        expected.add(name);
+      }
+    }
     host.query(
         QueryRequest.builder(ReachQuery.NAME)
             .payload(Payload.of(query.payload()))
             .timeout(Rollout.ROUND),
         members.nodes().stream().map(Node::name).collect(Collectors.toSet()),
         expected,
-        (user, answer) -> {
+        (name, answer) -> {
+          User user = user(name);
           try {
-            doubts.put(user, ReachQuery.doubts(answer.bytes()));
-            silences.remove(user);
+            user.doubts = ReachQuery.doubts(answer.bytes());
+            user.silences = 0;
           } catch (JsonException e) { // Another program answers there.
-            silences.put(user, QUESTIONS);
+            user.silences = QUESTIONS;
           }
         });
-    doubts.keySet().retainAll(users);
+    users.forEach((name, user) -> user.doubts = alive.contains(name) ? user.doubts : null);
   }
 
   /** Returns why the users do not prove that a node works; empty if they do. */
-  private String doubt(String node, Set<String> users, long now, Rollout rollout) {
-    long lentFor = Duration.ofNanos(now - lentAt.getOrDefault(node, now)).toSeconds();
-    String first = "";
-    for (Map.Entry<String, List<Doubt>> user : doubts.entrySet()) {
-      for (Doubt doubt : user.getValue()) {
-        if (doubt.node().equals(node) && doubt.seconds() <= lentFor) {
-          String reason = user.getKey() + " does not reach " + doubt.reason();
-          if (doubt.isFailure()) {
-            rollout.unreached(node, reason);
-            return reason;
-          }
-          first = first.isEmpty() ? reason : first;
-        }
+  private String doubt(Trial trial, Set<String> alive, long now, Rollout rollout) {
+    List<Map.Entry<Doubt, String>> doubts = doubts(trial, now);
+    for (Map.Entry<Doubt, String> doubt : doubts) {
+      if (doubt.getKey().isFailure()) {
+        rollout.unreached(trial.node, doubt.getValue());
+        return doubt.getValue();
       }
     }
-    return users.stream()
-        .filter(user -> silences.containsKey(user) && silences.get(user) < QUESTIONS)
-        .map(user -> user + " has not said yet whether it reaches its services")
-        .reduce(first, (one, other) -> one.isEmpty() ? other : one);
+    if (!doubts.isEmpty()) {
+      return doubts.get(0).getValue();
+    }
+    return alive.stream()
+        .filter(name -> user(name).silences > 0 && user(name).silences < QUESTIONS)
+        .map(name -> name + " has not said yet whether it reaches its services")
+        .findFirst()
+        .orElse("");
   }
 }

@@ -160,7 +160,7 @@ class NodeRolloutsTest {
   }
 
   private TurnAnswer sendJointly(List<Update> updates, Window window) throws InterruptedException {
-    Update joint = JointUpdate.of(updates, 2);
+    Update joint = new ChangeSet(updates).asUpdate(2);
     Optional<JsonObject> content = window.needsContent() ? joint.content() : Optional.empty();
     TurnQuery query =
         new TurnQuery(
@@ -558,7 +558,7 @@ class NodeRolloutsTest {
   void takesNothingTogetherThatWasTakenBackTogether() throws Exception {
     Update other = Update.of(new Key("shop", "web"), 2, JsonObject.EMPTY);
     List<Update> both = List.of(update(2), other);
-    Update joint = JointUpdate.of(both, 2);
+    Update joint = new ChangeSet(both).asUpdate(2);
     replica.apply(RolloutEnd.of(joint.key(), joint.version()), "event");
     assertThat(sendJointly(both, ALL).state()).isEqualTo(State.RETURNED);
     assertShows(1);
