@@ -1,6 +1,5 @@
 package io.github.serfhandler.fleet;
 
-import org.jspecify.annotations.Nullable;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
@@ -21,6 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Asks other nodes in the background why services of theirs are out of service, for requests that

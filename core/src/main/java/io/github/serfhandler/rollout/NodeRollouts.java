@@ -6,7 +6,6 @@ import io.github.serfhandler.config.LentVersion;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.RolloutProgress;
-import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
@@ -407,7 +406,11 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   }
 
   private @Nullable TurnAnswer hear(
-      KeyRollout known, TurnQuery query, @Nullable Version published, String place, Set<Key> together)
+      KeyRollout known,
+      TurnQuery query,
+      @Nullable Version published,
+      String place,
+      Set<Key> together)
       throws InterruptedException {
     Action action =
         known.turn.heard(query, published, place, rejection(known, query), nanoTime.getAsLong());
@@ -458,7 +461,8 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     return query.version().equals(known.checked) ? known.rejection : "";
   }
 
-  private void take(KeyRollout known, TurnQuery query, Set<Key> together) throws InterruptedException {
+  private void take(KeyRollout known, TurnQuery query, Set<Key> together)
+      throws InterruptedException {
     Key key = query.key();
     NodeEffects.Change change = effects.before(key);
     try {

@@ -1,6 +1,5 @@
 package io.github.serfhandler.rollout;
 
-import java.util.Objects;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.rollout.Rollout.Member;
 import io.github.serfhandler.rollout.TurnAnswer.State;
@@ -11,6 +10,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;

@@ -503,7 +503,10 @@ public final class Rollout {
 
   private boolean isUnused(Peer peer) {
     TurnAnswer answer = peer.answer;
-    return answer != null && answer.isNew() && !peer.isOffered && (purpose == Purpose.NEW_STORE || !answer.usesKey());
+    return answer != null
+        && answer.isNew()
+        && !peer.isOffered
+        && (purpose == Purpose.NEW_STORE || !answer.usesKey());
   }
 
   /** Returns whether all have answered the last question before a turn, so that it can begin. */

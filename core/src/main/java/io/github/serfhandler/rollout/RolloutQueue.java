@@ -1,8 +1,5 @@
 package io.github.serfhandler.rollout;
 
-import java.util.Collection;
-import java.util.Deque;
-import java.util.ArrayDeque;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfException;
@@ -19,7 +16,10 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.rollout.Rollout.End;
 import io.github.serfhandler.util.WorkerThread;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Only the last update of a key counts. If another one comes while a rollout of the key runs,
  * the nodes give the version back, and then the new one goes out.
  *
- * <p>Changes of a product that came together go from node to node as one {@link
- * ChangeSet}: 50 keys are one restart of each program, not 50. If that does not work, each half
- * of them is tried by itself, so that one wrong value does not hold up the others.
+ * <p>Changes of a product that came together go from node to node as one {@link ChangeSet}: 50 keys
+ * are one restart of each program, not 50. If that does not work, each half of them is tried by
+ * itself, so that one wrong value does not hold up the others.
  */
 public final class RolloutQueue implements AutoCloseable {
   /** Receives how the rollout of an update has ended, on the thread of the queue. */
@@ -331,7 +331,8 @@ public final class RolloutQueue implements AutoCloseable {
     withdraw(now.lead);
   }
 
-  private void tell(Owner owner, Update update, End how, String reason) throws InterruptedException {
+  private void tell(Owner owner, Update update, End how, String reason)
+      throws InterruptedException {
     if (how == End.FAILED) {
       synchronized (this) {
         failed.put(update.key(), new Failed(update, reason));

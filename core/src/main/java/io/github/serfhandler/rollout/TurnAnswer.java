@@ -81,8 +81,8 @@ public record TurnAnswer(
   /**
    * Joins the answers about the keys of a {@link ChangeSet}: the worst one counts.
    *
-   * @param answers at least one, by the names of the keys, which a reason begins with; the name of the
-   *     only key of a set is empty
+   * @param answers at least one, by the names of the keys, which a reason begins with; the name of
+   *     the only key of a set is empty
    */
   static TurnAnswer join(Map<String, TurnAnswer> answers) {
     Map.Entry<String, TurnAnswer> worst =
@@ -100,7 +100,9 @@ public record TurnAnswer(
         one.usesKey,
         isPart ? 0 : one.turn,
         one.seconds,
-        one.reason.isEmpty() || worst.getKey().isEmpty() ? one.reason : worst.getKey() + ": " + one.reason,
+        one.reason.isEmpty() || worst.getKey().isEmpty()
+            ? one.reason
+            : worst.getKey() + ": " + one.reason,
         answers.values().stream().anyMatch(TurnAnswer::isFaulty),
         answers.values().stream().allMatch(TurnAnswer::isNew));
   }

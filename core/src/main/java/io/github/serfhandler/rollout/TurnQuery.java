@@ -1,6 +1,5 @@
 package io.github.serfhandler.rollout;
 
-import java.util.List;
 import io.github.serfhandler.config.ConfigEvent;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
@@ -12,6 +11,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**

@@ -1,8 +1,5 @@
 package io.github.serfhandler.rollout;
 
-import org.jspecify.annotations.Nullable;
-import java.util.LinkedHashMap;
-import java.util.ArrayList;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.MemberStatus;
@@ -14,14 +11,17 @@ import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.rollout.RolloutLead.Host;
 import io.github.serfhandler.rollout.TurnAnswer.State;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Whether those who use the services of a node reach them with a lent version. Not thread-safe.

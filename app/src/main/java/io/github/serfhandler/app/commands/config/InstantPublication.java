@@ -1,0 +1,182 @@
+package io.github.serfhandler.app.commands.config;
+
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.wiring.Wiring;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.ConfigMessage;
+import io.github.serfhandler.config.ConfigStatus;
+import io.github.serfhandler.config.ConfigStatus.KeyStatus;
+import io.github.serfhandler.config.Entry;
+import io.github.serfhandler.config.Publisher;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.json.JsonObject;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Sends an update to all nodes at once for a command, makes sure that it was not lost, and prints
+ * the result. With {@code --wait}, {@link NodeResults} waits for the nodes. Used once, by one
+ * thread.
+ */
+final class InstantPublication {
+  /** After this time, an event that another node sent at the same moment is here, too. */
+  private static final Duration GOSSIP_TIME = Duration.ofSeconds(1);
+
+  private final Invocation invocation;
+  private final ProductNodes fleet;
+  private final LocalCopy local;
+  private final Update update;
+  private final NodeResults results;
+
+  InstantPublication(Invocation invocation, ProductNodes fleet, LocalCopy local, Update update) {
+    this.invocation = invocation;
+    this.fleet = fleet;
+    this.local = local;
+    this.update = update;
+    this.results = new NodeResults(invocation, fleet, update);
+  }
+
+  /** Sends nothing, because the nodes have the update already; returns the exit status. */
+  int confirm() throws InterruptedException {
+    results.await(System.nanoTime());
+    return report(/* isUnchanged= */ true, "none", 0, 0);
+  }
+
+  /**
+   * Sends the update, and returns the exit status.
+   *
+   * @param base the version that the content is made from, which must be the newest; empty for any
+   * @param answering the nodes that have told their version before
+   */
+  int send(Optional<Version> base, Set<String> answering) throws InterruptedException {
+    if (base.isPresent()) { // A newer one may have come to this node since the others were asked.
+      new NextVersion(update.key(), local.store().newest(update.key()), -1, false)
+          .checkBase(base.get());
+    }
+    boolean waits = invocation.value(NodeResults.WAIT);
+    Payload payload = Payload.of(ConfigMessage.withEffects(update));
+    int room =
+        Wiring.limits(invocation.settings()).roomInQuery(Publisher.nameOf(update), fleet.self());
+    if (waits && payload.size() <= room) {
+      long start = System.nanoTime();
+      results.query(payload, start);
+      results.await(start);
+      checkKept(base, start);
+      return report(false, "query", payload.size(), room);
+    }
+    Publisher.Message message = fleet.send(update);
+    long sent = System.nanoTime();
+    if (waits) {
+      results.await(sent);
+    } else if (message.way() != Publisher.Way.ANNOUNCED) { // This node has a copy of long ones.
+      checkStored(answering, sent);
+    }
+    checkKept(base, sent);
+    String way = message.way().name().toLowerCase(Locale.ROOT);
+    return message.way() == Publisher.Way.ANNOUNCED
+        ? report(false, way, update.content().orElseThrow().canonical().length, 0)
+        : report(false, way, message.payload().size(), message.room());
+  }
+
+  /**
+   * Fails if no node has stored the update, and each one has a reason, as a full disk: Serf forgets
+   * the message. The own node is asked first, since it gets the message before the question.
+   */
+  private void checkStored(Set<String> answering, long sent) throws InterruptedException {
+    Set<String> others = new HashSet<>(answering);
+    boolean isHere = others.remove(fleet.self());
+    String reason = isHere ? missing(Set.of(fleet.self())) : "";
+    if (!others.isEmpty() && (!isHere || !reason.isEmpty())) {
+      reason = missing(others);
+      while (!reason.isEmpty() && System.nanoTime() - sent < GOSSIP_TIME.toNanos()) {
+        TimeUnit.MILLISECONDS.sleep(100); // What they say may be older than the message.
+        reason = missing(others);
+      }
+    }
+    if (!reason.isEmpty()) {
+      throw new FailedException(
+          "%s was not published: no node has stored it; %s".formatted(update, reason));
+    }
+  }
+
+  /** Returns why none of these nodes has the update; empty if one has it, or may get it. */
+  private String missing(Set<String> nodes) {
+    String reason = "";
+    Map<String, ConfigStatus> statuses = fleet.ask(update.key(), nodes, Duration.ZERO).statuses();
+    for (String node : nodes) {
+      ConfigStatus status = statuses.get(node);
+      KeyStatus key = status == null ? KeyStatus.NONE : status.key().orElse(KeyStatus.NONE);
+      boolean isOlder = key.version().map(update.version()::isNewerThan).orElse(true);
+      if (!isOlder || key.reason().isEmpty()) {
+        return "";
+      }
+      reason = SafeText.escape(node) + ": " + key.reason();
+    }
+    return reason;
+  }
+
+  /**
+   * Fails if somebody else has published another content of the same version at the same moment,
+   * and the nodes keep that one. Without a coordinator, only what arrives afterwards shows it.
+   */
+  private void checkKept(Optional<Version> base, long sent) throws InterruptedException {
+    if (base.isEmpty() || fleet.alive().size() < 2) {
+      return;
+    }
+    long rest = sent + GOSSIP_TIME.toNanos() - System.nanoTime();
+    TimeUnit.NANOSECONDS.sleep(Math.max(0, rest));
+    for (Entry entry : local.store().history(update.key())) {
+      Version kept = entry.version();
+      if (kept.number() == update.version().number()) {
+        if (!kept.equals(update.version())) {
+          throw new OutdatedException(NodeResults.conflict(update), kept);
+        }
+        return;
+      }
+    }
+  }
+
+  private int report(boolean isUnchanged, String way, int size, int room) {
+    results.explainSilence();
+    String state = isUnchanged ? "unchanged" : update.isDeletion() ? "deleted" : "published";
+    if (invocation.value(Rows.FORMAT)) {
+      invocation.printData(
+          JsonObject.builder()
+              .put("product", update.key().product())
+              .put("key", update.key().name())
+              .put("version", update.version().number())
+              .put("state", state)
+              .put("way", way)
+              .put("bytes", size)
+              .put("room", room)
+              .put("nodes", results.json())
+              .build()
+              .indented());
+    } else {
+      invocation.print(
+          isUnchanged
+              ? "unchanged " + update + ": the nodes have this content"
+              : "%s %s version %d (%s, %d%s bytes)"
+                  .formatted(
+                      state,
+                      update.key(),
+                      update.version().number(),
+                      way,
+                      size,
+                      room > 0 ? " of " + room : ""));
+      results.print(/* isSent= */ !isUnchanged);
+    }
+    results.check();
+    return ExitStatus.DONE;
+  }
+}

@@ -1,0 +1,399 @@
+package io.github.serfhandler.app.commands.config;
+
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.cli.StandardStreams;
+import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.app.text.NodeReasons;
+import io.github.serfhandler.catalog.NaturalOrder;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.ConfigMessage;
+import io.github.serfhandler.config.ConfigStatus;
+import io.github.serfhandler.config.ConfigStatus.KeyStatus;
+import io.github.serfhandler.config.Publisher;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.fleet.FleetQuery;
+import io.github.serfhandler.json.JsonValue;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+
+/**
+ * What the nodes have done with an update, for {@code --wait}: asks them until each has applied or
+ * rejected it, or has had its time. Without that option it has no nodes. Not thread-safe.
+ */
+final class NodeResults {
+  static final Setting<Boolean> WAIT =
+      Setting.ofSwitch("--wait", "wait for the results of the nodes of the product");
+
+  static final Setting<Duration> TIMEOUT =
+      Setting.option(
+          "--timeout",
+          ValueTypes.duration("100ms", "1h"),
+          null,
+          "maximum time for --wait (default: as long as the nodes need)");
+
+  static final Setting<List<String>> WAIT_FOR =
+      Setting.option(
+          "--wait-for",
+          ValueTypes.texts("NODE[,NODE...]", ","),
+          null,
+          "with --wait, wait only for these nodes; all others get the change, too");
+
+  /** The former name of {@link #WAIT_FOR}. */
+  static final Setting<List<String>> NODES =
+      Setting.option("--nodes", ValueTypes.texts("NODE[,NODE...]", ","), null, "as --wait-for");
+
+  static final Setting<List<String>> TAG =
+      Setting.option(
+          "--tag",
+          ValueTypes.pairs("KEY=REGEX"),
+          null,
+          "with --wait, wait only for nodes with this tag; may be repeated");
+
+  /** Enough for a node that works; who is silent may be starting. */
+  private static final Duration SHORT = Duration.ofSeconds(5);
+
+  /** For who restarts a program or waits for its turn; it ends by itself, or fails. */
+  private static final Duration PLANNED = Duration.ofDays(1);
+
+  /** Default maximum time until all nodes have fetched an update. */
+  private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+  private final Invocation invocation;
+  private final ProductNodes fleet;
+  private final Update update;
+
+  /** The results of the nodes that are waited for, by their names. */
+  private final SortedMap<String, Result> results = new TreeMap<>(NaturalOrder.INSTANCE);
+
+  /** Whether it is said why this takes long. */
+  private boolean isExplained;
+
+  /**
+   * What a node did with the update: {@code applied}, {@code stored} if its files or programs do
+   * not follow it yet, {@code rejected}, {@code silent}, or {@code absent} if the node has only
+   * Serf.
+   *
+   * @param patience how long a command waits by default for another result
+   */
+  private record Result(String word, String reason, Duration patience) {
+    static final Result NO_ANSWER = new Result("silent", "no answer in time", SHORT);
+    static final Result APPLIED = new Result("applied", "", Duration.ZERO);
+    static final Result ABSENT = new Result("absent", ProductNodes.NEVER_RAN, Duration.ZERO);
+    static final Result CONFLICT = rejected("it has another content with the same version");
+
+    static Result silent(String reason) {
+      return new Result("silent", reason, SHORT);
+    }
+
+    /** Its handler is busy, and will take the update. */
+    static Result busy(String reason) {
+      return new Result("silent", "busy: " + reason, FETCH_TIMEOUT);
+    }
+
+    static Result rejected(String reason) {
+      return new Result("rejected", reason, Duration.ZERO);
+    }
+
+    /** All goes as planned there, and the node knows how long that can take. */
+    static Result planned(String reason) {
+      return new Result("stored", "stored, but " + reason, PLANNED);
+    }
+
+    static Result stored(String reason) {
+      return new Result("stored", "stored, but " + reason, FETCH_TIMEOUT);
+    }
+
+    /** Whether it can still change. */
+    boolean isOpen() {
+      return word.equals("silent") || word.equals("stored");
+    }
+  }
+
+  /**
+   * Selects the nodes by the options, before the update is sent.
+   *
+   * @throws FailedException if there is none to wait for
+   */
+  NodeResults(Invocation invocation, ProductNodes fleet, Update update) {
+    this.invocation = invocation;
+    this.fleet = fleet;
+    this.update = update;
+    if (!invocation.value(WAIT)) {
+      return;
+    }
+    for (String node : expected(update.key().product())) {
+      results.put(node, fleet.runsNone(node) ? Result.ABSENT : Result.NO_ANSWER);
+    }
+    if (results.isEmpty()) {
+      throw new FailedException(
+          "nothing was published: --wait has no node to wait for, because no alive node %sbelongs to %s; see: serf-handler nodes"
+              .formatted(
+                  invocation.given(TAG).isPresent() ? "with this tag " : "",
+                  update.key().product()));
+    }
+  }
+
+  static String conflict(Update update) {
+    return "another content was published as %s at the same time, and the nodes keep that one; publish again"
+        .formatted(update);
+  }
+
+  /** Returns the nodes to wait for. */
+  private Collection<String> expected(String product) {
+    List<String> nodes =
+        invocation.given(WAIT_FOR).or(() -> invocation.given(NODES)).orElse(List.of());
+    for (String node : nodes) {
+      if (!fleet.alive().contains(node)) {
+        throw new FailedException(
+            "--wait-for: no alive node is called %s; see: serf-handler nodes"
+                .formatted(SafeText.quote(node)));
+      }
+    }
+    fleet.expect(nodes);
+    SortedSet<String> expected = ProductNodes.names();
+    expected.addAll(nodes.isEmpty() ? fleet.of(product) : nodes);
+    for (String tag : invocation.given(TAG).orElse(List.of())) {
+      String[] parts = tag.split("=", 2);
+      try {
+        expected.retainAll(fleet.matching(parts[0], Pattern.compile(parts[1])));
+      } catch (PatternSyntaxException e) {
+        throw new UsageException(
+            "--tag: %s is not a regular expression: %s"
+                .formatted(SafeText.quote(parts[1]), e.getDescription()));
+      }
+    }
+    return expected;
+  }
+
+  /** Sends the update as a query that the nodes answer with their result. */
+  void query(Payload payload, long start) {
+    FleetQuery.Answers found =
+        fleet.query(
+            QueryRequest.builder(Publisher.nameOf(update)).payload(payload).timeout(limit(start)),
+            results.keySet().stream().filter(node -> !fleet.runsNone(node)).toList(),
+            /* isForAll= */ true);
+    found
+        .answers()
+        .forEach(
+            (node, answer) -> {
+              String text = answer.text();
+              Result result =
+                  text.equals(ConfigMessage.CONFLICT)
+                      ? Result.CONFLICT
+                      : text.startsWith(ConfigMessage.PENDING)
+                          ? Result.stored(text.substring(ConfigMessage.PENDING.length()))
+                          : result(node, ProductNodes.firstLine(answer));
+              results.computeIfPresent(node, (name, silent) -> result);
+            });
+    found.busy().forEach((node, reason) -> results.put(node, Result.busy(reason)));
+  }
+
+  private Result result(String node, String answer) {
+    if (answer.equals("ok")) {
+      return Result.APPLIED;
+    }
+    if (answer.startsWith(ProductNodes.ERROR)) {
+      return Result.rejected(answer.substring(ProductNodes.ERROR.length()));
+    }
+    fleet.warnIfForeign(node, answer);
+    return Result.silent("it answered: " + answer);
+  }
+
+  /** Asks the nodes for their status until all have the update, or have had their time. */
+  void await(long start) throws InterruptedException {
+    Set<String> missing = missing(start);
+    while (!missing.isEmpty()) {
+      ask(missing, start);
+      missing = missing(start);
+      if (!missing.isEmpty()) {
+        String node = missing.iterator().next();
+        Result result = Objects.requireNonNull(results.get(node));
+        int done = results.size() - missing.size();
+        String text = "%d of %d; %s: %s".formatted(done, results.size(), node, result.reason());
+        fleet.showProgress(text);
+        if (!isExplained && result.patience().equals(PLANNED) && !StandardStreams.errIsTerminal()) {
+          isExplained = true; // For the log of a pipeline.
+          invocation.note(SafeText.escape(text));
+        }
+        TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL.toNanos());
+      }
+    }
+  }
+
+  /** Returns the nodes that still have time to apply the update. */
+  private Set<String> missing(long start) {
+    Duration passed = Duration.ofNanos(System.nanoTime() - start);
+    Set<String> missing = ProductNodes.names();
+    results.forEach(
+        (node, result) -> {
+          Duration patience = invocation.given(TIMEOUT).orElse(result.patience());
+          if (result.isOpen() && patience.compareTo(passed) > 0) {
+            missing.add(node);
+          }
+        });
+    return missing;
+  }
+
+  /** Returns how long a question may last: 0 for as long as the Serf agent waits. */
+  private Duration limit(long start) {
+    Duration left =
+        invocation.given(TIMEOUT).orElse(Duration.ZERO).minusNanos(System.nanoTime() - start);
+    return invocation.given(TIMEOUT).isEmpty() || left.compareTo(SHORT) > 0
+        ? Duration.ZERO
+        : left.isNegative() ? Duration.ofMillis(1) : left;
+  }
+
+  private void ask(Set<String> nodes, long start) {
+    ProductNodes.Answers answers =
+        fleet
+            .ask(update.key().toString(), nodes, limit(start))
+            .knowing(Optional.of(update.version()));
+    for (String node : nodes) { // Others have answered before.
+      ConfigStatus status = answers.statuses().get(node);
+      String error = answers.errors().getOrDefault(node, "");
+      String work = answers.busy().get(node);
+      if (status != null) {
+        results.put(node, result(status.key()));
+      } else if (work != null) {
+        results.put(node, Result.busy(work));
+      } else if (!error.isEmpty()) {
+        results.put(node, Result.silent(error));
+      }
+    }
+  }
+
+  private Result result(Optional<KeyStatus> key) {
+    if (key.isEmpty()) {
+      return Result.silent("it does not have the key yet");
+    }
+    Optional<Version> version = key.get().version();
+    if (version.isPresent() && update.version().losesConflictWith(version.get())) {
+      return Result.CONFLICT;
+    }
+    String reason = key.get().reason();
+    if (version.isPresent() && !update.version().isNewerThan(version.get())) {
+      return reason.isEmpty() || key.get().rejected().isPresent()
+          ? Result.APPLIED
+          : key.get().isPlanned() ? Result.planned(reason) : Result.stored(reason);
+    }
+    return key.get().rejected().orElse(-1L) == update.version().number()
+        ? Result.rejected(reason.isEmpty() ? "see its log" : reason)
+        : Result.silent(
+            reason.isEmpty()
+                ? "it has " + version.map(Version::toString).orElse("no version")
+                : reason);
+  }
+
+  /** Returns a row for each node with the update, and then one for each reason. */
+  private Rows table() {
+    Rows rows = new Rows("node", "result", "reason");
+    Map<Result, List<String>> others = new LinkedHashMap<>();
+    results.forEach(
+        (node, result) -> {
+          if (result.equals(Result.APPLIED)) {
+            rows.add(node, result.word(), "");
+          } else {
+            others.computeIfAbsent(result, same -> new ArrayList<>()).add(node);
+          }
+        });
+    others.forEach(
+        (result, nodes) -> rows.add(NodeReasons.names(nodes), result.word(), result.reason()));
+    return rows;
+  }
+
+  /** Says that the other nodes get the update, too: {@code --nodes} sounds as if they did not. */
+  private void explainSelection() {
+    SortedSet<String> others = ProductNodes.names();
+    others.addAll(fleet.of(update.key().product()));
+    others.removeAll(results.keySet());
+    boolean isSelection = invocation.given(NODES).isPresent() || invocation.given(TAG).isPresent();
+    if (isSelection && !others.isEmpty()) {
+      invocation.print(
+          "the other nodes of %s get it, too: %s%s"
+              .formatted(
+                  update.key().product(),
+                  SafeText.escape(NodeReasons.names(others)),
+                  update.isDeletion() ? "" : "; to try it on one node first, use --rolling"));
+    }
+  }
+
+  /** Asks Serf about the nodes that have not answered; for when the waiting is over. */
+  void explainSilence() {
+    List<String> silent =
+        results.keySet().stream()
+            .filter(node -> Result.NO_ANSWER.equals(results.get(node)))
+            .toList();
+    fleet
+        .explainSilence(silent)
+        .forEach((node, reason) -> results.replace(node, Result.silent(reason)));
+  }
+
+  JsonValue json() {
+    Rows rows = new Rows("node", "result", "reason");
+    results.forEach((node, result) -> rows.add(node, result.word(), result.reason()));
+    return rows.json();
+  }
+
+  /** Prints them as a table. */
+  void print(boolean isSent) {
+    if (!results.isEmpty()) {
+      table().printTable(invocation.out());
+      if (isSent) {
+        explainSelection();
+      }
+    }
+  }
+
+  /** Fails unless all nodes with serf-handler have applied the update. */
+  void check() {
+    Set<Result> done =
+        results.containsValue(Result.APPLIED)
+            ? Set.of(Result.APPLIED, Result.ABSENT)
+            : Set.of(Result.APPLIED);
+    long open = results.values().stream().filter(result -> !done.contains(result)).count();
+    if (open == 0) {
+      return;
+    }
+    if (results.containsValue(Result.CONFLICT)) {
+      throw new FailedException(conflict(update));
+    }
+    if (results.values().stream()
+        .allMatch(one -> done.contains(one) || one.patience().equals(PLANNED))) {
+      throw new Publication.UnconfirmedException(
+          "%d of %d nodes have not applied it yet, and go on without this command; see: %s; or give it a longer --timeout"
+              .formatted(open, results.size(), LocalCopy.command("status", update.key())));
+    }
+    boolean hasFailed =
+        results.values().stream()
+            .anyMatch(one -> one.word().equals("stored") && !one.patience().equals(PLANNED));
+    throw new Publication.UnconfirmedException(
+        "%d of %d nodes have not confirmed it; fix what the reasons say, start serf-handler agent on silent nodes, then run: %s%s"
+            .formatted(
+                open,
+                results.size(),
+                LocalCopy.command("status", update.key()),
+                hasFailed ? "; or go back: " + LocalCopy.command("rollback", update.key()) : ""));
+  }
+}
