@@ -88,7 +88,7 @@ public final class ChangeCommand {
     ProgramResult result;
     try {
       result =
-          worker.interruptibly(
+          worker.awaitProgram(
               () ->
                   runner.run(
                       program, input, GRACE, () -> problem.reportLate(late(program)), meanwhile));

@@ -5,8 +5,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,11 @@ final class FileGroups {
 
   /** Until when commands wait for the plain files; null if they do not. */
   private volatile @Nullable Long heldUntil;
+
+  private volatile boolean isFinishing;
+
+  /** How many steps all groups have done. */
+  private final AtomicLong steps = new AtomicLong();
 
   /** Lets no command run before {@link #release}: it may read the plain files. */
   void hold() {
@@ -60,24 +67,37 @@ final class FileGroups {
     all.add(group);
   }
 
-  /**
-   * Returns whether a file does not show the present values of these keys.
-   *
-   * @param keys as {@code PRODUCT/KEY}
-   * @param orFails whether one that cannot be made now counts, too; otherwise only one that is
-   *     being made, or will be soon
-   */
-  boolean areOutdated(Set<String> keys, boolean orFails) {
-    return !keys.isEmpty() && all.stream().anyMatch(group -> group.isOutdated(keys, orFails));
+  List<FileGroup> all() {
+    return all;
+  }
+
+  /** Starts no more commands that only rules need. */
+  void finish() {
+    isFinishing = true;
+  }
+
+  boolean isFinishing() {
+    return isFinishing;
+  }
+
+  /** Returns the files that may show one of these keys, {@code PRODUCT/KEY}. */
+  private Stream<GroupFile> files(Set<String> keys) {
+    return all.stream()
+        .flatMap(group -> group.files().stream())
+        .filter(file -> keys.stream().anyMatch(file::shows));
+  }
+
+  /** Returns whether a file that shows one of these keys is being made, or will be soon. */
+  boolean areBeingMade(Set<String> keys) {
+    return files(keys).anyMatch(GroupFile::isBeingMade);
   }
 
   /** Returns those of the keys whose present values some file does not show. */
   Set<String> outdated(Set<String> keys) {
-    return areOutdated(keys, /* orFails= */ true)
-        ? keys.stream()
-            .filter(key -> areOutdated(Set.of(key), /* orFails= */ true))
-            .collect(Collectors.toSet())
-        : Set.of();
+    List<GroupFile> old = files(keys).filter(GroupFile::showsOldValues).toList();
+    return keys.stream()
+        .filter(key -> old.stream().anyMatch(file -> file.shows(key)))
+        .collect(Collectors.toSet());
   }
 
   /** See {@link ManagedFiles#takesTurns}. */
@@ -95,22 +115,47 @@ final class FileGroups {
     all.forEach(FileGroup::fileUpdated);
   }
 
-  /** Wakes those who {@link #await}, after a group has done something. */
+  /** Wakes those who wait, after a group has done something. */
   synchronized void stepped() {
+    steps.incrementAndGet();
     notifyAll();
   }
 
+  /**
+   * Waits until the files without programs show the offered snapshot, so that a handler which runs
+   * next finds them as they should be. Not for those that were too slow the last time.
+   */
+  void awaitSimpleFiles() throws InterruptedException {
+    long end = System.nanoTime() + FileGroup.PATIENCE.toNanos();
+    for (FileGroup group : all) {
+      for (long seen = steps.get(); group.isWorthWaiting(); seen = steps.get()) {
+        if (!awaitStep(seen, end)) {
+          group.tooSlow();
+          break;
+        }
+      }
+    }
+  }
+
   /** Waits until all effects of the last change of a key are done, at most so long. */
-  synchronized Progress await(String key, Duration timeout) throws InterruptedException {
+  Progress await(String key, Duration timeout) throws InterruptedException {
     long end = System.nanoTime() + timeout.toNanos();
     while (true) {
-      Progress progress = progress(key);
-      long left = end - System.nanoTime();
-      if (progress.isDone() || left <= 0) {
+      long seen = steps.get();
+      Progress progress = progress(key); // Without the lock: it may wait for a disk.
+      if (progress.isDone() || !awaitStep(seen, end)) {
         return progress;
       }
+    }
+  }
+
+  /** Waits for a step after those that were seen; returns false if the end has passed already. */
+  private synchronized boolean awaitStep(long seen, long end) throws InterruptedException {
+    long left = end - System.nanoTime();
+    if (left > 0 && steps.get() == seen) {
       wait(left / 1_000_000 + 1);
     }
+    return left > 0;
   }
 
   /** Returns how far the effects of the last change of a key are. */

@@ -9,19 +9,22 @@ import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.util.RetrySchedule;
+import io.github.serfhandler.util.Sha256;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
-import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,11 +65,12 @@ final class GroupCommand {
   private static final Duration BETWEEN_RESTARTS = Duration.ofSeconds(3);
 
   private final FileGroup.Context context;
-  private final Program program;
+  private final List<FileSpec> specs;
   private final @Nullable FollowUp followUp;
-  private final List<Path> markers;
-  private final String files;
+  private final BooleanSupplier filesWillChange;
+  private final Program program;
   private final Duration spread;
+  private final ReloadMarkers markers;
   private final RetrySchedule schedule;
   private final LastFailure problem;
   private final ChangeCommand command;
@@ -74,78 +78,74 @@ final class GroupCommand {
   /** Whether rules have reported changes since the last step. */
   private volatile boolean reported;
 
-  /** Whether the files, or the program that reads them, need a run. */
-  private boolean requested;
+  /**
+   * The configuration, as {@code PRODUCT/KEY}, for which the files or their program need a run:
+   * empty if they need it for something else, null if they need none.
+   */
+  private @Nullable Set<String> request;
 
-  /** The configuration whose change caused that, as {@code PRODUCT/KEY}. */
-  private final Set<String> causes = new HashSet<>();
-
-  /** Whether the next process must reload if this one ends now. */
-  private volatile boolean marked;
+  private volatile boolean waitsForFile;
 
   /** When the time slot of this node begins; null if nothing waits for one. */
   private volatile @Nullable Long slot;
 
-  /** The hashes of the files; empty while one of them is about to change. */
-  private final Supplier<List<String>> contents;
-
-  /**
-   * What the files had before the last run, if that has restarted a service of this node: its
-   * restart takes it out of the files and back, which needs no other run. Else empty.
-   */
-  private List<String> beforeRestart = List.of();
-
-  private volatile boolean waitsForFile;
-
-  /** Whether the last run failed. */
-  private volatile boolean failed;
-
   /** When the present run has begun; null if none runs. */
   private volatile @Nullable Long begun;
 
-  /** When the last run has ended. */
-  private long ended;
+  private volatile Run last = new Run("", Progress.DONE);
 
-  private volatile boolean finishing;
+  /** Null unless the last run has restarted a service of this node. */
+  private @Nullable Restart restart;
+
   private long runs;
   private long failures;
-  private String lastResult = "";
+
+  /** How a run has ended: as its program did, and for those who wait for it. */
+  private record Run(String result, Progress progress) {}
+
+  /**
+   * A restart takes a service out of the files and back, which needs no other run.
+   *
+   * @param before the hashes of the files before it
+   */
+  private record Restart(List<String> before, long ended) {}
 
   /**
    * Creates the command, with what an earlier process has left.
    *
+   * @param specs the files whose reload it is; at least one if there are no rules
    * @param followUp the rules with this command; null for none
-   * @param markers files that exist while the reload for a file is pending
-   * @param files the names of the files; empty without any
-   * @param spread how long the nodes take to run it one after the other; see {@link TimeSlot}
-   * @param showsOutput whether the log may show what the command prints when it fails
-   * @param contents the hashes of the files; empty while one of them is about to change
+   * @param filesWillChange whether an update of the files is scheduled
    */
   GroupCommand(
-      Program program,
+      List<FileSpec> specs,
       @Nullable FollowUp followUp,
-      List<Path> markers,
-      String files,
-      Duration spread,
+      BooleanSupplier filesWillChange,
       FileGroup.Context context,
-      WorkerThread worker,
-      BooleanSupplier showsOutput,
-      Supplier<List<String>> contents) {
+      WorkerThread worker) {
     this.context = context;
-    this.program = program;
+    this.specs = specs;
     this.followUp = followUp;
-    this.markers = markers;
-    this.files = files;
-    this.spread = spread;
-    this.contents = contents;
-    this.schedule = ChangeCommand.schedule(followUp == null ? Duration.ZERO : followUp.quiet());
+    this.filesWillChange = filesWillChange;
+    Optional<FollowUp> rules = Optional.ofNullable(followUp);
+    this.program =
+        Stream.concat(
+                specs.stream().flatMap(spec -> spec.reload().stream()),
+                rules.map(FollowUp::program).stream())
+            .max(Comparator.comparing(Program::timeout))
+            .orElseThrow();
+    this.spread =
+        Stream.concat(specs.stream().map(FileSpec::spread), rules.map(FollowUp::spread).stream())
+            .max(Comparator.naturalOrder())
+            .orElseThrow();
+    this.markers = new ReloadMarkers(specs, context);
+    this.schedule = ChangeCommand.schedule(rules.map(FollowUp::quiet).orElse(Duration.ZERO));
     this.problem = context.problem();
     this.command =
         new ChangeCommand(
-            toString(), context.runner(), worker, context.nanos(), problem, showsOutput);
-    this.marked = markers.stream().anyMatch(file -> Files.exists(file, LinkOption.NOFOLLOW_LINKS));
-    if (marked) {
-      requested = true;
+            toString(), context.runner(), worker, context.nanos(), problem, this::showsOutput);
+    if (markers.exist()) {
+      addRequest(Set.of());
       schedule.schedule(now(), Duration.ZERO);
     }
     if (followUp != null) {
@@ -161,25 +161,18 @@ final class GroupCommand {
     }
   }
 
-  private long now() {
-    return context.nanos().getAsLong();
+  private boolean showsOutput() {
+    return specs.stream().noneMatch(FileSpec::hidesOutput)
+        && (followUp == null || followUp.logsOutput());
   }
 
-  /**
-   * Remembers the reload for a file, in case this process ends before it. After a crash of the
-   * machine, the program reads the file anyway.
-   */
-  void mark(Path marker) {
-    marked = true;
-    try {
-      WriteResult unused = context.store().writeUnsynced(marker, new byte[0], FileAccess.AS_IT_IS);
-    } catch (StoreException e) {
-      context
-          .log()
-          .accept(
-              Level.WARNING,
-              "cannot record that a reload is pending; a crash would lose it: " + e.getMessage());
-    }
+  private long now() {
+    return context.now();
+  }
+
+  /** Remembers the reload for a file, in case this process ends before it. */
+  void mark(FileSpec file) {
+    markers.add(file);
   }
 
   /**
@@ -188,15 +181,24 @@ final class GroupCommand {
    * @param keys the configuration whose change is the cause, as {@code PRODUCT/KEY}; may be empty
    */
   void request(Set<String> keys) {
-    requested = true;
-    causes.addAll(keys);
+    addRequest(keys);
     schedule.changed(now());
+  }
+
+  private void addRequest(Set<String> keys) {
+    request = withRequest(keys);
+  }
+
+  private Set<String> withRequest(Set<String> keys) {
+    Set<String> all = new HashSet<>(keys);
+    all.addAll(request == null ? Set.of() : request);
+    return all;
   }
 
   /** Has them reload again after a growing pause, because the last reload was not enough. */
   void requestAgain() {
-    requested = true;
-    beforeRestart = List.of();
+    addRequest(Set.of());
+    restart = null;
     schedule.failed(now());
   }
 
@@ -233,9 +235,8 @@ final class GroupCommand {
     }
     boolean unused = schedule.poll(now());
     slot = null;
-    if (changes.isEmpty() && !beforeRestart.isEmpty() && beforeRestart.equals(contents.get())) {
-      requested = false;
-      causes.clear();
+    if (changes.isEmpty() && restart != null && restart.before.equals(hashes())) {
+      request = null;
       return false;
     }
     Set<String> outdated = context.groups().outdated(changes.keys());
@@ -243,7 +244,7 @@ final class GroupCommand {
       changes = followUp.without(outdated, changes);
     }
     // New settings are near: they may change the rule, but a file has changed already.
-    boolean isNeeded = requested || (!changes.isEmpty() && !finishing);
+    boolean isNeeded = request != null || (!changes.isEmpty() && !context.groups().isFinishing());
     boolean succeeded = isNeeded && run(changes, meanwhile);
     if (!outdated.isEmpty() && (succeeded || !isNeeded)) {
       reported = true; // They are still pending.
@@ -253,15 +254,14 @@ final class GroupCommand {
 
   /** Returns whether the command need not wait for a file any more, nor for its time slot. */
   private boolean isFree(@Nullable Snapshot snapshot, Set<String> changed) {
-    Set<String> keys = new HashSet<>(changed);
-    keys.addAll(causes);
+    Set<String> keys = withRequest(changed);
     FileGroups groups = context.groups();
     waitsForFile = true; // Before the look: a file that is updated now wakes this group.
     waitsForFile =
         groups.areHeld()
-            || groups.areOutdated(keys, /* orFails= */ false)
+            || groups.areBeingMade(keys)
             || isReturning(snapshot)
-            || (!requested && !changed.isEmpty() && groups.outdated(changed).equals(changed));
+            || (request == null && !changed.isEmpty() && groups.outdated(changed).equals(changed));
     if (waitsForFile || spread.isZero() || snapshot == null || groups.takeTurns(keys)) {
       return !waitsForFile;
     }
@@ -275,25 +275,38 @@ final class GroupCommand {
 
   /** Returns whether a service that the last run has restarted is not back in the files yet. */
   private boolean isReturning(@Nullable Snapshot snapshot) {
-    if (beforeRestart.isEmpty() || snapshot == null || now() - ended > RETURN_NANOS) {
+    if (restart == null || snapshot == null || now() - restart.ended > RETURN_NANOS) {
       return false;
     }
     boolean isDown =
         snapshot.node(snapshot.self()).stream()
             .flatMap(node -> node.services().stream())
             .anyMatch(ServiceRegistration::down);
-    return isDown || contents.get().isEmpty();
+    return isDown || filesWillChange.getAsBoolean();
+  }
+
+  /** Returns the hashes of the files; empty while one of them is about to change. */
+  private List<String> hashes() {
+    return filesWillChange.getAsBoolean()
+        ? List.of()
+        : specs.stream().map(GroupCommand::hash).toList();
+  }
+
+  private static String hash(FileSpec file) {
+    try {
+      return HexFormat.of().formatHex(Sha256.of(Files.readAllBytes(file.path())));
+    } catch (IOException e) {
+      return "";
+    }
   }
 
   private boolean run(FollowUp.Changes changes, ProgramRunner.Meanwhile meanwhile)
       throws InterruptedException {
     boolean succeeded = false;
     ProgramResult result;
-    boolean wasRequested = requested;
-    Set<String> keys = Set.copyOf(causes);
-    requested = false;
-    causes.clear();
-    List<String> before = contents.get();
+    Set<String> handled = request;
+    request = null; // A file that is replaced from now on needs another run.
+    List<String> before = hashes();
     begun = now();
     if (program.argv().stream().anyMatch(word -> word.contains("restart"))) {
       schedule.pause(now(), BETWEEN_RESTARTS);
@@ -302,28 +315,28 @@ final class GroupCommand {
       result = command.run(program.with(changes.variables()), changes.input(), meanwhile);
       succeeded = result.succeeded();
     } finally { // Also after an error, for example no thread; the worker logs it.
-      beforeRestart = succeeded && isAwaitingDrain() ? before : List.of();
+      boolean hasRestarted = succeeded && !before.isEmpty() && isAwaitingDrain();
+      restart = hasRestarted ? new Restart(before, now()) : null;
       begun = null;
-      ended = now();
       if (!succeeded) {
-        requested |= wasRequested;
-        causes.addAll(keys);
+        if (handled != null) {
+          addRequest(handled);
+        }
         schedule.failed(now());
       }
     }
-    lastResult = result.reason();
+    last = new Run(result.reason(), succeeded ? Progress.DONE : Progress.failed(cause()));
     if (succeeded) {
       runs++;
       problem.solve();
       double seconds = result.took().toMillis() / 1000.0;
-      String what = files.isEmpty() ? "ran " + this : "reloaded " + files;
+      String what = specs.isEmpty() ? "ran " + this : "reloaded " + names();
       String text = String.format(Locale.ROOT, "%s: %s (%.1f s)", what, program, seconds);
       context.log().accept(Level.INFO, text);
       clearIfIdle();
     } else {
       failures++;
     }
-    failed = !succeeded;
     if (followUp != null) {
       followUp.ended(changes, problem.text());
     }
@@ -332,21 +345,8 @@ final class GroupCommand {
 
   /** Forgets the reload if none is due: no file was replaced, or a running program was updated. */
   void clearIfIdle() {
-    if (marked && !schedule.isPending()) {
-      clear();
-    }
-  }
-
-  private void clear() {
-    marked = false;
-    for (Path marker : markers) {
-      try {
-        boolean unused = Files.deleteIfExists(marker);
-      } catch (IOException e) {
-        context
-            .log()
-            .accept(Level.WARNING, "cannot remove " + marker + ", so each start reloads: " + e);
-      }
+    if (!schedule.isPending()) {
+      markers.clear();
     }
   }
 
@@ -361,11 +361,6 @@ final class GroupCommand {
       return left;
     }
     return waitsForFile || slot == null ? LOOK_AGAIN : Math.max(0, slot - now);
-  }
-
-  /** Starts no more runs that only rules need. Any thread may call this. */
-  void finish() {
-    finishing = true;
   }
 
   /** See {@link ChangeCommand#isIdle}. */
@@ -391,22 +386,21 @@ final class GroupCommand {
 
   /** Returns whether the next process must reload if this one ends now. Any thread may ask. */
   boolean isMarked() {
-    return marked;
+    return markers.exist();
   }
 
   /** Returns whether the last run failed. Any thread may ask. */
   boolean hasFailed() {
-    return failed;
+    return last.progress.hasFailed();
   }
 
-  /** Returns the changed keys that no successful run has handled. Any thread may ask. */
-  Set<String> pendingKeys() {
+  /** Returns whether the next process has to run it. Any thread may ask. */
+  boolean isLeft() {
+    return markers.exist() || !pendingKeys().isEmpty();
+  }
+
+  private Set<String> pendingKeys() {
     return followUp == null ? Set.of() : followUp.pendingKeys();
-  }
-
-  /** Returns how far a run is that is needed. Any thread may ask. */
-  Progress progress() {
-    return failed ? Progress.failed(reason()) : Progress.underWay(reason());
   }
 
   /**
@@ -415,23 +409,20 @@ final class GroupCommand {
    * @param isShown whether one of its files may show the key
    */
   Progress progress(String key, boolean isShown) {
-    return (isShown && (marked || failed)) || pendingKeys().contains(key)
-        ? progress()
-        : Progress.DONE;
+    boolean follows = (isShown && (markers.exist() || hasFailed())) || pendingKeys().contains(key);
+    return follows ? progress() : Progress.DONE;
   }
 
-  /**
-   * Returns why it has not succeeded yet, in one line for other nodes. The commands of rules may
-   * print configuration, so their output stays here. Any thread may ask.
-   */
-  String reason() {
-    if (!problem.isSolved()) {
-      return followUp == null ? problem.reason() : problem.text();
+  /** Returns how far a run is that is needed. Any thread may ask. */
+  Progress progress() {
+    String reason = cause();
+    if (reason.isEmpty()) {
+      Long start = slot;
+      long seconds = start == null ? 0 : (start - now()) / 1_000_000_000;
+      String turn = seconds > 0 ? ", whose turn on this node is in " + seconds + " s" : "";
+      reason = "waiting for " + this + turn;
     }
-    Long start = slot;
-    long seconds = start == null ? 0 : (start - now()) / 1_000_000_000;
-    String turn = seconds > 0 ? ", whose turn on this node is in " + seconds + " s" : "";
-    return "waiting for " + this + turn;
+    return last.progress.and(Progress.underWay(reason));
   }
 
   /** Returns the last failure with what the command printed; empty if it works. */
@@ -439,14 +430,17 @@ final class GroupCommand {
     return problem.toString();
   }
 
-  /** Returns the last failure in one line without configuration; empty if it works. */
+  /**
+   * Returns why it fails or is late, in one line for other nodes; empty if it works. The commands
+   * of rules may print configuration, so their output stays here.
+   */
   String cause() {
-    return problem.isSolved() ? "" : reason();
+    return followUp == null ? problem.reason() : problem.text();
   }
 
   /** Returns how the last run ended; empty before the first. */
   String lastResult() {
-    return lastResult;
+    return last.result;
   }
 
   /** Returns how many runs succeeded. */
@@ -462,6 +456,12 @@ final class GroupCommand {
   /** Returns what it is, for messages. */
   @Override
   public String toString() {
-    return files.isEmpty() ? "the command for changes of " + followUp : "the reload of " + files;
+    return specs.isEmpty() ? "the command for changes of " + followUp : "the reload of " + names();
+  }
+
+  private String names() {
+    return specs.stream()
+        .map(spec -> String.valueOf(spec.path().getFileName()))
+        .collect(Collectors.joining(", "));
   }
 }

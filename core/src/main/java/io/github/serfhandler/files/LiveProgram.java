@@ -73,7 +73,7 @@ final class LiveProgram {
   }
 
   private long now() {
-    return context.nanos().getAsLong();
+    return context.now();
   }
 
   /** The file has a new content, which the program has not read. */

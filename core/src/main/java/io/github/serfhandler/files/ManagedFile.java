@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * A file that shows the cluster: rendered, compared and replaced. Confined to one thread.
  *
  * <p>If neither the snapshot nor the file has changed, an update costs one look at the attributes
- * of the file. Checks, reloads and delays are added by {@link FileGroup}.
+ * of the file. {@link GroupFile} adds the check and the reload.
  */
 public class ManagedFile {
   /** Maximum size of a file that contains a block of ours, in bytes. */
@@ -127,6 +127,7 @@ public class ManagedFile {
 
   private WriteResult replace(Snapshot snapshot, Utf8Buffer buffer, WriteBatch batch)
       throws InterruptedException {
+    boolean isShared = spec.isBlock() && edited() != null && WriteConflict.hasOthers();
     known = FileFingerprint.of(spec.path());
     Optional<String> obsolete = spec.renderer().obsolete(snapshot);
     if (obsolete.isPresent()) {
@@ -145,7 +146,7 @@ public class ManagedFile {
     }
     FileFingerprint before = FileFingerprint.of(spec.path());
     known = before;
-    ByteBuffer content = render(snapshot, buffer);
+    ByteBuffer content = render(snapshot, buffer, isShared);
     Optional<StagedFile> staged = store.stage(spec.path(), content, options(before.exists()));
     if (staged.isEmpty()) {
       return WriteResult.UNCHANGED;
@@ -201,10 +202,15 @@ public class ManagedFile {
   /** Called before the new file replaces the old one; an exception keeps the old file. */
   void beforeReplace(StagedFile next) throws InterruptedException {}
 
-  /** Returns the bytes that the file must have; valid until the buffer changes. */
-  ByteBuffer render(Snapshot snapshot, Utf8Buffer buffer) throws InterruptedException {
+  /**
+   * Returns the bytes that the file must have; valid until the buffer changes.
+   *
+   * @param isShared whether another serf-handler may have written its block in place of ours
+   */
+  ByteBuffer render(Snapshot snapshot, Utf8Buffer buffer, boolean isShared)
+      throws InterruptedException {
     ByteBuffer content = render(spec, block, store, snapshot, buffer);
-    if (isShared()
+    if (isShared
         && block.isEmpty()
         && ManagedBlock.isOfAnother(
             store.read(path(), MAX_BYTES_AROUND_BLOCK).orElse(EMPTY), buffer.bytes())) {
@@ -213,11 +219,6 @@ public class ManagedFile {
       return render(spec, block, store, snapshot, buffer);
     }
     return content;
-  }
-
-  /** Returns whether another serf-handler may have written its block in place of ours. */
-  boolean isShared() {
-    return false;
   }
 
   /** Returns the name of our block; empty for the one without a name. */

@@ -7,6 +7,7 @@ import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.files.GroupStatus.Counters;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.SharedThreads;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -29,12 +30,13 @@ import org.jspecify.annotations.Nullable;
  * Keeps files current, and runs the commands that follow a change. Thread-safe. {@link
  * FileSpec#isPlain Plain} files are ignored.
  *
- * <p>Each file has a thread of its own, so that a slow template, program, disk or network share
- * holds up nothing else. Files and rules with the same command share a thread, which runs one
- * program at a time; see {@link GroupCommand} for when. A change of the configuration first gets
- * into all files that show it, then commands run, then {@link #progress(String)} says that all is
- * done. Files that somebody edits or deletes are written again with the next snapshot. A reload
- * that is pending when this is closed, or when the process crashes, runs at the next start.
+ * <p>Files and rules with the same command are one {@link FileGroup}. A group with a slow template,
+ * program, disk or network share gets a {@link SharedThreads thread of its own}, so that it holds
+ * up no other. A group runs one program at a time; see {@link GroupCommand} for when. A change of
+ * the configuration first gets into all files that show it, then commands run, then {@link
+ * #progress(String)} says that all is done. Files that somebody edits or deletes are written again
+ * with the next snapshot. A reload that is pending when this is closed, or when the process
+ * crashes, runs at the next start.
  */
 public final class ManagedFiles implements AutoCloseable {
   /** The name of the status file in {@link OwnFile#FOLDER}. */
@@ -43,9 +45,7 @@ public final class ManagedFiles implements AutoCloseable {
   private static final Duration CLOSE_TIMEOUT = ProgramRunner.END.plusSeconds(1);
   private static final long MIN_STATUS_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private record Worker(FileGroup group, WorkerThread thread) {}
-
-  private final List<Worker> workers = new ArrayList<>();
+  private final SharedThreads threads;
   private final FileGroups groups;
   private final System.Logger log;
   private final OwnFile statusFile;
@@ -56,8 +56,6 @@ public final class ManagedFiles implements AutoCloseable {
 
   @GuardedBy("this")
   private boolean closed;
-
-  private volatile boolean finishing;
 
   private volatile KeyReaders readers = KeyReaders.NONE;
 
@@ -75,6 +73,7 @@ public final class ManagedFiles implements AutoCloseable {
       Path confDir,
       System.Logger log) {
     this.log = log;
+    this.threads = new SharedThreads("files", log);
     this.groups = context.groups();
     this.statusFile = new OwnFile(context.store(), confDir, STATUS_FILE, log);
     List<FileSpec> managed = files.stream().filter(file -> !file.isPlain()).toList();
@@ -93,10 +92,10 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   private void add(List<FileSpec> specs, @Nullable FollowUp followUp, FileGroup.Context context) {
-    WorkerThread thread = new WorkerThread();
-    FileGroup group = new FileGroup(specs, followUp, context, thread);
-    context.groups().add(group);
-    workers.add(new Worker(group, thread));
+    WorkerThread worker = new WorkerThread();
+    FileGroup group = new FileGroup(specs, followUp, context, worker);
+    groups.add(group);
+    threads.add(group.toString(), worker, group::step);
   }
 
   private static FileGroup.Context context(
@@ -133,9 +132,7 @@ public final class ManagedFiles implements AutoCloseable {
       System.Logger log) {
     FileGroup.Context context = context(store, confDir, log::log, /* once= */ false);
     ManagedFiles started = new ManagedFiles(files, followUps, context, confDir, log);
-    for (Worker worker : started.workers) {
-      worker.thread.start("files-" + worker.group, worker.group::step, log);
-    }
+    started.threads.start();
     return started;
   }
 
@@ -194,11 +191,8 @@ public final class ManagedFiles implements AutoCloseable {
     if (!isNew && !give(snapshot)) {
       return;
     }
-    long end = System.nanoTime() + FileGroup.PATIENCE.toNanos();
     try {
-      for (Worker worker : workers) {
-        worker.group.await(end - System.nanoTime());
-      }
+      groups.awaitSimpleFiles();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -209,17 +203,14 @@ public final class ManagedFiles implements AutoCloseable {
     boolean changed;
     Snapshot next;
     synchronized (this) {
-      if (closed || workers.isEmpty()) {
+      if (closed || groups().isEmpty()) {
         return false;
       }
       changed = !snapshot.equals(last);
       next = changed || last == null ? snapshot : last;
       last = next;
     }
-    for (Worker worker : workers) {
-      worker.group.offer(next);
-      worker.thread.signal();
-    }
+    groups().forEach(group -> group.offer(next));
     return changed;
   }
 
@@ -257,23 +248,17 @@ public final class ManagedFiles implements AutoCloseable {
    * @param key as {@code PRODUCT/KEY}
    */
   public void configurationChanged(String key) {
-    Snapshot snapshot;
     synchronized (this) {
-      snapshot = closed ? null : last;
-    }
-    if (snapshot != null) {
-      for (Worker worker : workers) {
-        if (worker.group.shows(key)) {
-          worker.group.offer(snapshot);
-          worker.thread.signal();
-        }
+      if (closed) {
+        return;
       }
     }
+    groups().stream().filter(group -> group.shows(key)).forEach(FileGroup::lookAgain);
   }
 
   /** Writes the state of the files to the status file, at most once a second. */
   public synchronized void writeStatus() {
-    workers.forEach(worker -> worker.group.reportHanging());
+    groups().forEach(FileGroup::reportHanging);
     long now = System.nanoTime();
     List<GroupStatus> status = status();
     if (!status.isEmpty() && (closed || now - writtenAt >= MIN_STATUS_NANOS)) {
@@ -284,8 +269,8 @@ public final class ManagedFiles implements AutoCloseable {
 
   /** Returns how far the files, and the programs that read them, are with the last snapshot. */
   public Progress progress() {
-    return workers.stream()
-        .map(worker -> worker.group.progress())
+    return groups().stream()
+        .map(FileGroup::progress)
         .filter(progress -> !progress.isDone())
         .findFirst()
         .orElse(Progress.DONE);
@@ -293,15 +278,15 @@ public final class ManagedFiles implements AutoCloseable {
 
   /** Returns what the load balancers that read the files do not reach. */
   public List<Unreached> unreached() {
-    return workers.stream()
-        .flatMap(worker -> worker.group.status().unreached().stream())
+    return groups().stream()
+        .flatMap(group -> group.status().unreached().stream())
         .filter(one -> !one.isRejected())
         .toList();
   }
 
   /** Returns whether a file may show a key, {@code PRODUCT/KEY}, or a program follows it. */
   public boolean shows(String key) {
-    return workers.stream().anyMatch(worker -> worker.group.shows(key)) || !readers(key).isEmpty();
+    return groups().stream().anyMatch(group -> group.shows(key)) || !readers(key).isEmpty();
   }
 
   /** Returns how far the effects of the last change of a key, {@code PRODUCT/KEY}, are. */
@@ -325,26 +310,25 @@ public final class ManagedFiles implements AutoCloseable {
    * on, and their programs reload.
    */
   public boolean finish() {
-    finishing = true;
-    workers.forEach(worker -> worker.group.finish());
-    return workers.stream().allMatch(worker -> worker.group.isIdle());
+    groups.finish();
+    return groups().stream().allMatch(FileGroup::isIdle);
   }
 
   List<FileGroup> groups() {
-    return workers.stream().map(Worker::group).toList();
+    return groups.all();
   }
 
   /** Returns the state of the groups with files, as of their last steps. */
   public List<GroupStatus> status() {
-    return workers.stream()
-        .map(worker -> worker.group.status())
+    return groups().stream()
+        .map(FileGroup::status)
         .filter(status -> !status.files().isEmpty())
         .toList();
   }
 
   /** Returns which files, and programs that read them, are out of date, and which commands fail. */
   public List<Problem> problems() {
-    return workers.stream().flatMap(worker -> worker.group.status().problems().stream()).toList();
+    return groups().stream().flatMap(group -> group.status().problems().stream()).toList();
   }
 
   /**
@@ -404,9 +388,10 @@ public final class ManagedFiles implements AutoCloseable {
       }
       closed = true;
     }
-    WorkerThread.closeAll(workers.stream().map(Worker::thread).toList(), CLOSE_TIMEOUT);
-    for (Worker worker : workers) {
-      String left = worker.group.left();
+    threads.close(CLOSE_TIMEOUT);
+    boolean finishing = groups.isFinishing();
+    for (FileGroup group : groups()) {
+      String left = group.left();
       if (!left.isEmpty()) {
         log.log(
             finishing ? Level.INFO : Level.WARNING,

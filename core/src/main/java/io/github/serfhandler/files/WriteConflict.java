@@ -1,12 +1,14 @@
 package io.github.serfhandler.files;
 
 import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.util.FileFingerprint;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when to write a file again that another program has changed. Confined to one thread.
@@ -41,6 +43,21 @@ final class WriteConflict {
   private Duration pause = Duration.ZERO;
   private int count;
 
+  /** The change by another program that was noticed last. */
+  private @Nullable FileFingerprint edit;
+
+  /** Returns whether this change, null for none, was not noticed before. */
+  boolean isNew(@Nullable FileFingerprint found) {
+    boolean isNew = found != null && !found.equals(edit);
+    edit = found;
+    return isNew;
+  }
+
+  /** Reports that the file is ours again. */
+  void written() {
+    edit = null;
+  }
+
   /** Returns how long to wait before the change that was just noticed is replaced. */
   Duration pause(long now) {
     Long last = replacements.peekLast();
@@ -53,14 +70,19 @@ final class WriteConflict {
     return pause;
   }
 
-  /** Reports that the file of another program was replaced; returns whether to warn about it. */
-  boolean replaced(long now) {
+  /** Reports that the file of another program was replaced. */
+  void replaced(long now) {
     count++;
     replacements.add(now);
     if (replacements.size() > WORTH_A_WARNING) {
       replacements.remove();
     }
-    return replacements.size() == WORTH_A_WARNING && now - replacements.element() < DAY;
+  }
+
+  /** Returns whether the last replacements are worth a warning. */
+  boolean isDisputed() {
+    return replacements.size() == WORTH_A_WARNING
+        && replacements.getLast() - replacements.getFirst() < DAY;
   }
 
   /** Returns whether another serf-handler keeps files on this machine. */

@@ -7,7 +7,6 @@ import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.render.MissingInputException;
 import io.github.serfhandler.render.RenderException;
-import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.Utf8Buffer;
 import io.github.serfhandler.util.WrittenText;
 import io.pebbletemplates.pebble.PebbleEngine;
@@ -26,13 +25,12 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
  * A template with the files that it includes, read again for each rendering. Confined to one
- * thread, except where noted.
+ * thread.
  */
 final class ParsedTemplate {
   private static final Pattern TOKENS =
@@ -62,20 +60,20 @@ final class ParsedTemplate {
   private final Functions functions;
   private final PebbleEngine engine;
 
-  /** The files that were read. */
-  private final Map<Path, FileFingerprint> files = new ConcurrentHashMap<>();
+  private final TemplateFiles files;
 
-  /** What was read from them. */
+  /** What was read from the files. */
   private final StringBuilder source = new StringBuilder();
 
-  private volatile boolean readsDistances;
   private boolean secret;
 
-  ParsedTemplate(Path path, PublishedConfig config, Snapshot snapshot, RenderTime time) {
+  ParsedTemplate(
+      Path path, PublishedConfig config, Snapshot snapshot, RenderTime time, TemplateFiles files) {
     Model model = new Model(snapshot);
     this.path = path;
     this.name = String.valueOf(path.getFileName());
     this.time = time;
+    this.files = files;
     this.functions = new Functions(config, model, time);
     this.engine =
         new PebbleEngine.Builder()
@@ -104,7 +102,7 @@ final class ParsedTemplate {
     @Override
     public Reader getReader(String included) {
       Path file = folder.resolve(included);
-      files.put(file, FileFingerprint.of(file));
+      files.add(file);
       if (!resourceExists(included)) {
         throw new LoaderException(null, "there is no file " + file);
       }
@@ -114,7 +112,7 @@ final class ParsedTemplate {
         }
         String text = WrittenText.withUnixLines(WrittenText.decode(Files.readAllBytes(file)));
         source.append(text);
-        readsDistances |= text.contains("nearest") || text.contains("distance");
+        files.read(text);
         secret |= text.contains("config(") || text.contains("keys(") || FileAccess.isPrivate(file);
         return new StringReader(text);
       } catch (WrittenText.EncodingException e) {
@@ -218,19 +216,8 @@ final class ParsedTemplate {
     return "found %s where %s is expected".formatted(found, expected);
   }
 
-  /** Returns whether the files are as they were when they were read; any thread may ask. */
-  boolean isCurrent() {
-    return files.entrySet().stream()
-        .allMatch(file -> file.getValue().equals(FileFingerprint.of(file.getKey())));
-  }
-
   /** Returns whether a file that was read is private, or may show published configuration. */
   boolean isSecret() {
     return secret;
-  }
-
-  /** Returns whether one of the files that were read uses distances. */
-  boolean readsDistances() {
-    return readsDistances;
   }
 }

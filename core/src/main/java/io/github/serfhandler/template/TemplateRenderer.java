@@ -22,7 +22,7 @@ public final class TemplateRenderer implements Renderer {
   private final Path template;
   private final PublishedConfig config;
   private final Duration timeout;
-  private volatile @Nullable ParsedTemplate last;
+  private volatile @Nullable TemplateFiles last;
   private volatile Set<String> requested = Set.of();
   private volatile boolean secret = true;
 
@@ -62,8 +62,9 @@ public final class TemplateRenderer implements Renderer {
 
   private ParsedTemplate parse(Snapshot snapshot, RenderTime time) {
     config.begin();
-    ParsedTemplate parsed = new ParsedTemplate(template, config, snapshot, time);
-    last = parsed; // Also if parsing fails: isStale() then notices when a file is corrected.
+    TemplateFiles files = new TemplateFiles();
+    ParsedTemplate parsed = new ParsedTemplate(template, config, snapshot, time, files);
+    last = files; // Also if parsing fails: isStale() then notices when a file is corrected.
     parsed.parse();
     return parsed;
   }
@@ -88,8 +89,8 @@ public final class TemplateRenderer implements Renderer {
   /** Returns whether the template, an included file or its configuration has changed. */
   @Override
   public boolean isStale() {
-    ParsedTemplate parsed = last;
-    return parsed != null && !(parsed.isCurrent() && config.isCurrent());
+    TemplateFiles files = last;
+    return files != null && !(files.areCurrent() && config.isCurrent());
   }
 
   @Override
@@ -114,7 +115,7 @@ public final class TemplateRenderer implements Renderer {
   /** Returns whether the template or a file that it includes uses distances; false if unread. */
   @Override
   public boolean wantsDistances() {
-    ParsedTemplate parsed = last;
-    return parsed != null && parsed.readsDistances();
+    TemplateFiles files = last;
+    return files != null && files.readsDistances();
   }
 }

@@ -54,6 +54,8 @@ public final class WorkerThread implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable Thread interruptible;
 
+  private volatile SharedThreads.@Nullable Job shared;
+
   /** Creates a worker without a thread. */
   public WorkerThread() {}
 
@@ -91,10 +93,19 @@ public final class WorkerThread implements AutoCloseable {
    * @param log receives unexpected exceptions, after which the task runs again
    */
   public synchronized void start(String name, Task task, System.Logger log) {
-    Thread started = new Thread(null, () -> work(task, log), name, STACK_BYTES);
+    thread = startDaemon(name, () -> work(task, log));
+  }
+
+  static Thread startDaemon(String name, Runnable work) {
+    Thread started = new Thread(null, work, name, STACK_BYTES);
     started.setDaemon(true);
     started.start();
-    thread = started;
+    return started;
+  }
+
+  /** Lets shared threads do what its own would. */
+  void share(SharedThreads.Job job) {
+    shared = job;
   }
 
   /**
@@ -116,9 +127,16 @@ public final class WorkerThread implements AutoCloseable {
   }
 
   /** Runs the task soon. */
-  public synchronized void signal() {
-    signalled = true;
-    notifyAll();
+  public void signal() {
+    SharedThreads.Job job = shared;
+    if (job != null) {
+      job.schedule(0);
+      return;
+    }
+    synchronized (this) {
+      signalled = true;
+      notifyAll();
+    }
   }
 
   private void work(Task task, System.Logger log) {
@@ -131,7 +149,7 @@ public final class WorkerThread implements AutoCloseable {
     }
   }
 
-  private static long run(Task task, System.Logger log) throws InterruptedException {
+  static long run(Task task, System.Logger log) throws InterruptedException {
     try {
       return task.run();
     } catch (RuntimeException | Error e) { // For example no memory, or no thread.
@@ -178,6 +196,18 @@ public final class WorkerThread implements AutoCloseable {
         }
       }
     }
+  }
+
+  /**
+   * Waits {@link #interruptibly} for a program. Workers that {@link SharedThreads share} the thread
+   * go on at once with another one.
+   */
+  public <T, E extends Exception> T awaitProgram(Call<T, E> call) throws E, InterruptedException {
+    SharedThreads.Job job = shared;
+    if (job != null) {
+      job.slow();
+    }
+    return interruptibly(call);
   }
 
   /** Interrupts what may be interrupted and runs the task no more; does not wait for its end. */

@@ -30,6 +30,9 @@ final class FileGroupFixture {
   Function<String, ProgramResult> outcome = what -> exited(0);
   long now = START;
 
+  /** Runs after each line of the log, as another thread could at that moment. */
+  Runnable logged = () -> {};
+
   /** How long the last reload may exceed its timeout. */
   Duration grace = Duration.ZERO;
 
@@ -64,7 +67,10 @@ final class FileGroupFixture {
                 return finish(program);
               }
             },
-            log::log,
+            (level, line) -> {
+              log.log(level, line);
+              logged.run();
+            },
             false,
             FileGroup.Context.twoBuffers(),
             groups);

@@ -345,6 +345,26 @@ class FileGroupTest {
     assertThat(idle).containsExactly(false, true);
   }
 
+  /** A rollout would take a failure with a new reason for one that its change has caused. */
+  @Test
+  void aReloadThatWorksAgainNeverFailsForAnotherReason() {
+    FileSpec spec =
+        FileSpec.of(path, new TextRenderer(Set.of("shop/db")))
+            .reload(TextRenderer.program("control", "reload"))
+            .build();
+    FileGroupFixture fixture = new FileGroupFixture(folder, spec);
+    fixture.outcome = what -> FileGroupFixture.exited(1);
+    fixture.offer("0");
+    Progress failure = fixture.group.progress("shop/db");
+    assertThat(failure.hasFailed()).isTrue();
+    List<Progress> seen = new ArrayList<>();
+    fixture.logged = () -> seen.add(fixture.group.progress("shop/db"));
+    fixture.outcome = what -> FileGroupFixture.exited(0);
+    fixture.pass(Duration.ofSeconds(5));
+    assertThat(seen).isNotEmpty().allMatch(one -> !one.hasFailed() || one.equals(failure));
+    assertThat(fixture.group.progress("shop/db")).isEqualTo(Progress.DONE);
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void doesNotLogWhatACheckPrintsAboutSecretsOrIfThatIsOff(boolean isSecret) {

@@ -3,9 +3,11 @@ package io.github.serfhandler.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -84,10 +86,11 @@ class ManagedFilesTest {
       private boolean wasWritten; // A first attempt has seen no edit.
 
       @Override
-      boolean isShared() {
+      ByteBuffer render(Snapshot snapshot, Utf8Buffer buffer, boolean isShared)
+          throws InterruptedException {
         boolean before = wasWritten;
         wasWritten = true;
-        return before;
+        return super.render(snapshot, buffer, before);
       }
     };
   }

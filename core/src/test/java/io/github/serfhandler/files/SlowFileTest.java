@@ -13,8 +13,10 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,15 +49,7 @@ class SlowFileTest {
   @Test
   void delaysNoOtherFileAndNoSnapshot() throws Exception {
     CountDownLatch answers = new CountDownLatch(1);
-    Slow hanging =
-        new Slow(
-            () -> {
-              try {
-                answers.await();
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-              }
-            });
+    Slow hanging = new Slow(() -> waitFor(answers));
     List<FileSpec> files =
         List.of(file("a", hanging), file("b", new Slow(() -> {})), file("c", hanging));
     try (ManagedFiles managed = ManagedFiles.start(files, store, folder, log)) {
@@ -69,6 +63,68 @@ class SlowFileTest {
       await().until(() -> managed.progress().isDone());
       assertThat(folder.resolve("a")).hasContent("three");
       assertThat(folder.resolve("c")).hasContent("three");
+    }
+  }
+
+  /** Commands wait for the same answer, so they would run before the file shows the change. */
+  @Test
+  void aFileIsNotDoneIfItsRenderingBeginsDuringTheQuestion() {
+    TextRenderer text = new TextRenderer(Set.of("shop/db"));
+    CountDownLatch begun = new CountDownLatch(1);
+    CountDownLatch answered = new CountDownLatch(1);
+    AtomicReference<Runnable> whenAsked = new AtomicReference<>(() -> {});
+    Thread asker = Thread.currentThread();
+    Renderer renderer =
+        new Renderer() {
+          @Override
+          public String fileName() {
+            return "a";
+          }
+
+          @Override
+          public Set<String> configuration() {
+            return text.configuration();
+          }
+
+          @Override
+          public boolean isStale() {
+            if (Thread.currentThread().equals(asker)) {
+              whenAsked.get().run();
+            }
+            return text.isStale();
+          }
+
+          @Override
+          public void render(Snapshot snapshot, Utf8Buffer out) {
+            text.render(snapshot, out);
+            if (text.rendered == 2) {
+              begun.countDown();
+              waitFor(answered);
+            }
+          }
+        };
+    try (ManagedFiles managed =
+        ManagedFiles.start(List.of(file("a", renderer)), store, folder, log)) {
+      managed.offer(TextRenderer.snapshot("one"));
+      await()
+          .until(() -> Files.exists(folder.resolve("a")) && managed.progress("shop/db").isDone());
+      await().until(() -> managed.status().get(0).counters().updates() == 1);
+      text.stale = true;
+      whenAsked.set(
+          () -> {
+            managed.configurationChanged("shop/db");
+            waitFor(begun);
+          });
+      assertThat(managed.progress("shop/db")).isEqualTo(Progress.underWay("updating a"));
+      answered.countDown();
+    }
+  }
+
+  private static void waitFor(CountDownLatch latch) {
+    try {
+      latch.await();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 

@@ -1,0 +1,38 @@
+package io.github.serfhandler.template;
+
+import io.github.serfhandler.util.FileFingerprint;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The files that a rendering has read: all that is kept of it, since Pebble's engine needs memory,
+ * and holds the snapshot. One thread adds files; any thread may ask.
+ */
+final class TemplateFiles {
+  private final Map<Path, FileFingerprint> files = new ConcurrentHashMap<>();
+  private volatile boolean readsDistances;
+
+  /** Adds a file before it is read, also a missing one. */
+  void add(Path file) {
+    files.put(file, FileFingerprint.of(file));
+  }
+
+  /** Notes what a file has. */
+  void read(String text) {
+    if (text.contains("nearest") || text.contains("distance")) {
+      readsDistances = true;
+    }
+  }
+
+  /** Returns whether the files are as they were when they were read. */
+  boolean areCurrent() {
+    return files.entrySet().stream()
+        .allMatch(file -> file.getValue().equals(FileFingerprint.of(file.getKey())));
+  }
+
+  /** Returns whether one of the files uses distances. */
+  boolean readsDistances() {
+    return readsDistances;
+  }
+}

@@ -1,0 +1,219 @@
+package io.github.serfhandler.util;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A few daemon threads for many {@link WorkerThread workers}, none of which can hold up the others.
+ * Thread-safe.
+ *
+ * <p>A thread costs 100 KiB, and most steps take a millisecond. So {@link #QUICK_STEPS} steps run
+ * at a time, the one that is due longest first. A step that waits for a program, or has run for
+ * {@link #PATIENCE}, does not count any more: it keeps its thread, and the others get a new one.
+ * With 200 files of which 3 hang, there are 3 threads more than before, until they end.
+ *
+ * <p>A worker runs one step at a time, and each step sees what the one before has done.
+ */
+public final class SharedThreads {
+  private static final int QUICK_STEPS = 8;
+  private static final long PATIENCE = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /** One more than work, since one must notice when all others are slow. */
+  private static final int KEPT_THREADS = QUICK_STEPS + 1;
+
+  private static final long MAX_WAIT = TimeUnit.DAYS.toNanos(1);
+
+  private final String name;
+  private final System.Logger log;
+
+  @GuardedBy("this")
+  private final List<Job> jobs = new ArrayList<>();
+
+  @GuardedBy("this")
+  private final List<Thread> threads = new ArrayList<>();
+
+  @GuardedBy("this")
+  private boolean lacksThreads;
+
+  @GuardedBy("this")
+  private boolean closed;
+
+  /** The task of a worker. Its fields are guarded by the threads. */
+  final class Job {
+    private final String title;
+    private final WorkerThread worker;
+    private final WorkerThread.Task task;
+
+    /** When its next step is due. */
+    private long due = System.nanoTime();
+
+    private boolean isRunning;
+
+    /** Until when the running step counts as quick. */
+    private long quickUntil;
+
+    private Job(String title, WorkerThread worker, WorkerThread.Task task) {
+      this.title = title;
+      this.worker = worker;
+      this.task = task;
+    }
+
+    /** Makes a step due after this time, unless one is due earlier. */
+    void schedule(long nanos) {
+      synchronized (SharedThreads.this) {
+        long time = System.nanoTime() + Math.min(nanos, MAX_WAIT);
+        due = time - due < 0 ? time : due;
+        SharedThreads.this.notify(); // Each idle thread looks at all jobs.
+      }
+    }
+
+    /** The running step will take long. */
+    void slow() {
+      synchronized (SharedThreads.this) {
+        quickUntil = System.nanoTime();
+        SharedThreads.this.notify();
+      }
+    }
+  }
+
+  /**
+   * Creates it without a thread.
+   *
+   * @param name that of its threads; during a step, the name of the worker follows
+   * @param log receives unexpected exceptions, after which the task runs again
+   */
+  public SharedThreads(String name, System.Logger log) {
+    this.name = name;
+    this.log = log;
+  }
+
+  /** Adds a worker that has no thread of its own, before the {@link #start}. */
+  public synchronized void add(String title, WorkerThread worker, WorkerThread.Task task) {
+    Job job = new Job(name + "-" + title, worker, task);
+    worker.share(job);
+    jobs.add(job);
+  }
+
+  /** Starts the threads, which run each task at once. */
+  public synchronized void start() {
+    while (threads.size() < Math.min(jobs.size(), KEPT_THREADS)) {
+      addThread();
+    }
+  }
+
+  @GuardedBy("this")
+  private void addThread() {
+    threads.add(WorkerThread.startDaemon(name, this::work));
+  }
+
+  private void work() {
+    Thread thread = Thread.currentThread();
+    try {
+      for (Job job = next(); job != null; job = next()) {
+        long wait = 0;
+        try {
+          thread.setName(job.title);
+          wait = WorkerThread.run(job.task, log);
+          thread.setName(name);
+        } finally {
+          ended(job, wait);
+        }
+      }
+    } catch (InterruptedException e) {
+      thread.interrupt(); // Closed.
+    } finally {
+      leave();
+    }
+  }
+
+  private synchronized void ended(Job job, long wait) {
+    job.isRunning = false;
+    job.schedule(wait);
+  }
+
+  private synchronized void leave() {
+    threads.remove(Thread.currentThread());
+    notify();
+  }
+
+  /** Waits for a step that may begin; returns null if this thread is not needed any more. */
+  private synchronized @Nullable Job next() throws InterruptedException {
+    while (!closed) {
+      long now = System.nanoTime();
+      Job first = null;
+      int running = 0;
+      int quick = 0;
+      long untilSlow = MAX_WAIT;
+      for (int i = 0; i < jobs.size(); i++) { // Needs no memory, which a step may have used up.
+        Job job = jobs.get(i);
+        if (!job.isRunning) {
+          first = first == null || job.due - first.due < 0 ? job : first;
+        } else {
+          running++;
+          if (job.quickUntil - now > 0) {
+            quick++;
+            untilSlow = Math.min(untilSlow, job.quickUntil - now);
+          }
+        }
+      }
+      long wait = first == null ? MAX_WAIT : first.due - now;
+      if (first != null && wait <= 0 && quick < QUICK_STEPS) {
+        keepOneIdle(running + 1);
+        first.due = now + MAX_WAIT;
+        first.isRunning = true;
+        first.quickUntil = now + PATIENCE;
+        return first;
+      } else if (threads.size() - (running - quick) > KEPT_THREADS) {
+        leave(); // At once, or the other idle ones would count this one and end, too.
+        return null;
+      }
+      wait((wait > 0 ? wait : untilSlow) / 1_000_000 + 1); // Rounded up, or it would wait again.
+    }
+    return null;
+  }
+
+  /** Has another thread look for the next step. */
+  @GuardedBy("this")
+  private void keepOneIdle(int running) {
+    notify();
+    if (running < threads.size() || running == jobs.size()) {
+      return;
+    }
+    try {
+      addThread();
+      lacksThreads = false;
+    } catch (OutOfMemoryError e) { // Also if the process may have no more threads.
+      if (!lacksThreads) {
+        log.log(
+            Level.WARNING,
+            "cannot start another thread for %s, so slow ones delay the others: %s; raise the limit of processes"
+                .formatted(name, e.getMessage()));
+      }
+      lacksThreads = true;
+    }
+  }
+
+  /** Closes the workers and waits for the ends of their steps, together at most so long. */
+  public void close(Duration timeout) {
+    long end = System.nanoTime() + timeout.toNanos();
+    List<Thread> all;
+    synchronized (this) {
+      closed = true;
+      jobs.forEach(job -> job.worker.close());
+      all = List.copyOf(threads);
+      notifyAll();
+    }
+    try {
+      for (Thread thread : all) {
+        thread.join(Math.max(1, (end - System.nanoTime()) / 1_000_000));
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
