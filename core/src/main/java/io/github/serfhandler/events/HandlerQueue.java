@@ -3,8 +3,6 @@ package io.github.serfhandler.events;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberEvent;
-import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.events.AgentHandlers.HandlerLimits;
 import io.github.serfhandler.handler.ConsumerHandler;
@@ -23,8 +21,6 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -40,15 +36,14 @@ import org.jspecify.annotations.Nullable;
  * The events of one handler, and its calls, one at a time. Thread-safe.
  *
  * <p>User events and queries wait in a bounded queue; when it is full, the oldest is dropped.
- * Members do not wait: the queue keeps the members that its handler knows and the newest ones, and
- * delivers the difference. So nothing can overflow, and changes that cancel each other out are not
- * delivered. Member events and others take turns.
+ * Members do not wait: the queue keeps the {@link KnownMembers members that its handler knows} and
+ * the newest ones, and delivers the difference. So nothing can overflow, and changes that cancel
+ * each other out are not delivered. Member events and others take turns.
  *
  * <p>Each queue has one thread, which ends when it is idle. A call that takes too long is
  * interrupted. If it ignores that, only this handler waits.
  */
 final class HandlerQueue {
-  private static final int MAX_FAILURE_LENGTH = 300;
   private static final long KEEP_SECONDS = 10;
 
   /** How long a call may take before others are told that they wait for it. */
@@ -90,12 +85,8 @@ final class HandlerQueue {
           this::newThread,
           new ThreadPoolExecutor.DiscardPolicy());
 
-  /** Whether the node has the role of the handler. */
   @GuardedBy("this")
-  private boolean open;
-
-  @GuardedBy("this")
-  private boolean stopped;
+  private final KnownMembers members;
 
   @GuardedBy("this")
   private final ArrayDeque<Delivery> waiting = new ArrayDeque<>();
@@ -103,20 +94,15 @@ final class HandlerQueue {
   @GuardedBy("this")
   private long waitingBytes;
 
-  /** The members after the last member event of the handler. */
   @GuardedBy("this")
-  private Map<String, Member> known;
+  private long dropped;
 
-  /** Whether the last member event of the handler failed. */
+  /** Whether an event was dropped since the queue was empty. */
   @GuardedBy("this")
-  private boolean membersFailed;
+  private boolean overflowed;
 
   @GuardedBy("this")
-  private Map<String, Member> newest = Map.of();
-
-  /** Whether {@link #known} is that of an earlier process. */
-  @GuardedBy("this")
-  private boolean restored = true;
+  private boolean stopped;
 
   @GuardedBy("this")
   private boolean membersHadTurn;
@@ -124,30 +110,8 @@ final class HandlerQueue {
   @GuardedBy("this")
   private @Nullable Call current;
 
-  /** Whether an event was dropped since the queue was empty. */
   @GuardedBy("this")
-  private boolean overflowed;
-
-  @GuardedBy("this")
-  private final Map<Outcome, Long> outcomes = new EnumMap<>(Outcome.class);
-
-  @GuardedBy("this")
-  private int failedInRow;
-
-  @GuardedBy("this")
-  private long dropped;
-
-  @GuardedBy("this")
-  private long answers;
-
-  @GuardedBy("this")
-  private long lastMillis;
-
-  @GuardedBy("this")
-  private String lastOutcome = "";
-
-  @GuardedBy("this")
-  private String lastFailure = "";
+  private CallHistory calls = CallHistory.EMPTY;
 
   /**
    * Creates a closed queue.
@@ -157,7 +121,7 @@ final class HandlerQueue {
   HandlerQueue(Handler handler, Context context, Map<String, Member> known) {
     this.handler = handler;
     this.context = context;
-    this.known = known;
+    this.members = new KnownMembers(known, handler instanceof ScriptHandler);
     executor.allowCoreThreadTimeOut(true);
   }
 
@@ -182,62 +146,41 @@ final class HandlerQueue {
     }
   }
 
+  /** Returns whether the node has the role of the handler. */
   synchronized boolean isOpen() {
-    return open;
+    return members.areFollowed();
   }
 
   /** Repeats the last member event if it failed; otherwise only the next change would. */
   void repeatFailed() {
     synchronized (this) {
-      if (!membersFailed || current != null) {
+      if (current != null || !members.repeatFailed()) {
         return;
       }
-      membersFailed = false;
-      known = new HashMap<>(known); // Another object, so that it is delivered again.
     }
     start();
   }
 
   /** Returns whether the handler has handled the change to these members, without a failure. */
-  @SuppressWarnings("ReferenceEquality") // Unchanged members are the same object.
-  synchronized boolean knows(Map<String, Member> members) {
-    return known == members && !membersFailed;
+  synchronized boolean knows(Map<String, Member> newest) {
+    return members.are(newest);
   }
 
   /**
    * Returns the members after the last member event of the handler; empty if the queue is closed.
    */
   synchronized Map<String, Member> known() {
-    return open ? known : Map.of();
+    return members.known();
   }
 
   /** Opens the queue if it is closed, and delivers what has changed in these members. */
-  void update(Map<String, Member> members) {
+  void update(Map<String, Member> newest) {
     synchronized (this) {
-      if (open && members == newest && isIdle()) { // Otherwise its thread may have failed to start.
+      if (!members.follow(newest) && isIdle()) { // Otherwise its thread may have failed to start.
         return;
       }
-      open = true;
-      newest = members;
-      // The files of a script outlast the process, so it gets only what has changed.
-      if (restored && !(handler instanceof ScriptHandler)) {
-        known = withoutAlive(known, members);
-      }
-      restored = false;
     }
     start();
-  }
-
-  /** Leaves out members that are alive now, so that they are delivered as joined again. */
-  private static Map<String, Member> withoutAlive(
-      Map<String, Member> before, Map<String, Member> now) {
-    Map<String, Member> others = new HashMap<>(before);
-    for (Member member : now.values()) {
-      if (member.status() == MemberStatus.ALIVE) {
-        others.remove(member.name());
-      }
-    }
-    return others;
   }
 
   /**
@@ -245,10 +188,7 @@ final class HandlerQueue {
    * When the queue opens again, its handler gets all members as joined.
    */
   synchronized void close() {
-    if (open) {
-      open = false;
-      known = new HashMap<>(); // Not the map of a call that is running: see deliverMembers().
-    }
+    members.forget();
   }
 
   /** Drops everything that waits, at the end of the process, and returns the number of events. */
@@ -303,7 +243,7 @@ final class HandlerQueue {
   /** Returns its state; empty if the node does not have the role and no call is running. */
   synchronized Optional<HandlerStatus> status() {
     Call call = current;
-    if (!open && call == null) {
+    if (!isOpen() && call == null) {
       return Optional.empty();
     }
     HandlerStatus.State state =
@@ -316,22 +256,22 @@ final class HandlerQueue {
             state,
             call == null ? "" : call.begin.toString(),
             waiting.size(),
-            outcomes.getOrDefault(Outcome.HANDLED, 0L),
-            outcomes.getOrDefault(Outcome.NOT_HANDLED, 0L),
-            outcomes.getOrDefault(Outcome.FAILED, 0L),
-            outcomes.getOrDefault(Outcome.TIMED_OUT, 0L),
-            failedInRow,
+            calls.count(Outcome.HANDLED),
+            calls.count(Outcome.NOT_HANDLED),
+            calls.count(Outcome.FAILED),
+            calls.count(Outcome.TIMED_OUT),
+            calls.failedInRow(),
             dropped,
-            answers,
-            lastMillis,
-            lastOutcome,
-            lastFailure,
+            calls.answers(),
+            calls.lastMillis(),
+            calls.lastOutcome(),
+            calls.lastFailure(),
             overflowed));
   }
 
   /** Adds the metrics of this handler, if the node has its role. */
   synchronized void collect(String name, MetricSink sink) {
-    if (!open && current == null) {
+    if (!isOpen() && current == null) {
       return;
     }
     sink.gauge(
@@ -356,7 +296,7 @@ final class HandlerQueue {
       sink.counter(
           "serf_handler_handler_calls_total",
           "Calls of a handler by outcome.",
-          outcomes.getOrDefault(outcome, 0L),
+          calls.count(outcome),
           "handler",
           name,
           "outcome",
@@ -380,12 +320,12 @@ final class HandlerQueue {
 
   /** Returns whether nothing runs or waits, or the running call ignores its interrupt. */
   synchronized boolean isIdle() {
-    return current == null ? waiting.isEmpty() && !hasNewMembers() : current.stuck;
+    return current == null ? waiting.isEmpty() && newMembers() == null : current.stuck;
   }
 
   @GuardedBy("this")
-  private boolean hasNewMembers() {
-    return open && !stopped && known != newest;
+  private KnownMembers.@Nullable Change newMembers() {
+    return stopped ? null : members.change();
   }
 
   /**
@@ -416,22 +356,18 @@ final class HandlerQueue {
   private void work() {
     while (true) {
       Delivery delivery;
-      Map<String, Member> before;
-      Map<String, Member> after;
+      KnownMembers.Change change;
       synchronized (this) {
-        before = known;
-        after = newest;
-        boolean changed = hasNewMembers();
-        delivery = waiting.isEmpty() || (changed && !membersHadTurn) ? null : next();
+        change = newMembers();
+        delivery = waiting.isEmpty() || (change != null && !membersHadTurn) ? null : next();
         membersHadTurn = delivery == null;
-        if (delivery == null && !changed) {
-          return;
-        }
       }
       if (delivery != null) {
         boolean unused = prepare(delivery) && call(delivery.event(), delivery);
+      } else if (change != null) {
+        deliverMembers(change);
       } else {
-        deliverMembers(before, after);
+        return;
       }
     }
   }
@@ -445,8 +381,8 @@ final class HandlerQueue {
     }
   }
 
-  private void deliverMembers(Map<String, Member> before, Map<String, Member> after) {
-    List<MemberEvent> events = MemberDifference.between(before, after);
+  private void deliverMembers(KnownMembers.Change change) {
+    List<MemberEvent> events = MemberDifference.between(change.before(), change.after());
     if (events.isEmpty() && handler instanceof ConsumerHandler) {
       // The view may have changed alone, when the mass-loss guard stops to retain an instance.
       events = List.of(new MemberEvent(MemberEvent.Type.UPDATE, List.of()));
@@ -461,10 +397,7 @@ final class HandlerQueue {
       failed = call(event, null); // The next member event repeats what failed.
     }
     synchronized (this) {
-      membersFailed = failed;
-      if (known == before) { // Otherwise the queue was closed.
-        known = after;
-      }
+      members.delivered(change, failed);
       notifyAll();
     }
   }
@@ -482,15 +415,7 @@ final class HandlerQueue {
     synchronized (this) {
       current = null;
       overflowed &= !waiting.isEmpty();
-      outcomes.merge(result.outcome(), 1L, Long::sum);
-      failedInRow = result.failed() ? failedInRow + 1 : 0;
-      answers += result.answer().isEmpty() ? 0 : 1;
-      lastMillis = result.duration().toMillis();
-      lastOutcome = result.outcome().name().toLowerCase(Locale.ROOT).replace('_', ' ');
-      if (result.failure().isPresent()) {
-        String failure = SafeText.shorten(Messages.of(result.failure().get()), MAX_FAILURE_LENGTH);
-        lastFailure = SafeText.replace(failure, ' ');
-      }
+      calls = calls.with(result);
       notifyAll();
     }
     unused = Thread.interrupted(); // The call may have ended at the moment of its interrupt.
