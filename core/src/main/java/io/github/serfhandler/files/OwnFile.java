@@ -1,6 +1,5 @@
 package io.github.serfhandler.files;
 
-import org.jspecify.annotations.Nullable;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -14,6 +13,7 @@ import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A file with the state of serf-handler in its {@link #FOLDER}, written when its text changes. No

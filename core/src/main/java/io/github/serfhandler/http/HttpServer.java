@@ -208,7 +208,8 @@ public final class HttpServer implements AutoCloseable {
     // Clients of Consul encode the slashes in names of keys. Only the decoded path is used.
     http.setUriCompliance(
         UriCompliance.DEFAULT.with(
-            "encoded slashes and percent signs",
+            "double and encoded slashes, and percent signs",
+            UriCompliance.Violation.AMBIGUOUS_EMPTY_SEGMENT,
             UriCompliance.Violation.AMBIGUOUS_PATH_SEPARATOR,
             UriCompliance.Violation.AMBIGUOUS_PATH_ENCODING));
     ConnectionFactory plain = new HttpConnectionFactory(http);
@@ -449,6 +450,14 @@ public final class HttpServer implements AutoCloseable {
       if (PARENT.matcher(request.getHttpURI().getPath()).find()) {
         throw new HttpException(400, "the path has the segment '..'; send it without");
       }
+      String sent = request.getHttpURI().getPath();
+      String meant =
+          sent.contains("//")
+              ? sent.replaceAll("/+", "/")
+              : routes.containsKey(path + "/") && routesOf(path) == null ? sent + "/" : sent;
+      if (!meant.equals(sent)) {
+        return CompletableFuture.completedFuture(redirect(request, meant));
+      }
       Route route = route(request.getMethod(), path);
       Sender sender = sender(request, query);
       checkSource(request, route.open() && path.endsWith(".js"));
@@ -477,6 +486,20 @@ public final class HttpServer implements AutoCloseable {
                       active.remove(connection);
                     });
           });
+    }
+
+    /**
+     * Answers a path with a slash too many or too few, as Consul does. Not for a change: many
+     * clients would repeat it as a GET, and take the answer for a success.
+     */
+    private static ServerResponse redirect(Request request, String path) {
+      String advice = "the path has a slash too many or too few; use " + path;
+      if (!request.getMethod().equals("GET") && !request.getMethod().equals("HEAD")) {
+        throw new HttpException(400, advice);
+      }
+      String query = request.getHttpURI().getQuery();
+      return ServerResponse.text(301, advice)
+          .with(Map.of("Location", query == null ? path : path + "?" + query));
     }
 
     private Sender sender(Request request, Map<String, List<String>> query) {
@@ -534,12 +557,18 @@ public final class HttpServer implements AutoCloseable {
           });
     }
 
-    private Route route(String method, String path) {
+    /** Returns the routes of a path by method; null if there are none. */
+    private @Nullable Map<String, Route> routesOf(String path) {
       Map.Entry<String, Map<String, Route>> entry = routes.floorEntry(path);
       while (entry != null && !matches(entry.getKey(), path)) {
         entry = routes.lowerEntry(entry.getKey());
       }
-      if (entry == null) {
+      return entry == null ? null : entry.getValue();
+    }
+
+    private Route route(String method, String path) {
+      Map<String, Route> methods = routesOf(path);
+      if (methods == null) {
         boolean hasPrefix = path.contains("/ui/") || path.endsWith("/ui");
         throw new HttpException(
             404,
@@ -548,10 +577,9 @@ public final class HttpServer implements AutoCloseable {
                     ? "; the dashboard is at /ui/, so a proxy must remove its prefix"
                     : ""));
       }
-      Route route = entry.getValue().get(method.equals("HEAD") ? "GET" : method);
+      Route route = methods.get(method.equals("HEAD") ? "GET" : method);
       if (route == null) {
-        throw new HttpException(
-            405, "this path accepts " + String.join(", ", entry.getValue().keySet()));
+        throw new HttpException(405, "this path accepts " + String.join(", ", methods.keySet()));
       }
       return route;
     }

@@ -89,7 +89,7 @@ class HttpServerTest {
         .startsWith("HTTP/1.1 200 ")
         .contains("Content-Type: text/plain; charset=utf-8\r\n")
         .endsWith("\r\n\r\n/v1/kv/a/b c{x=[1, ü], y=[]}\n");
-    assertThat(get(server, "/v1/kv")).startsWith("HTTP/1.1 404 ");
+    assertThat(get(server, "/v1/kvs")).startsWith("HTTP/1.1 404 ");
     assertThat(get(server, "/health/live/x")).startsWith("HTTP/1.1 404 ");
     assertThat(get(server, "/", "Host: localhost", "Accept: a/b")).endsWith("Optional[a/b]\n");
     assertThat(send(server, "POST /v1/kv/a HTTP/1.1\nHost: localhost\nContent-Length: 0"))
@@ -165,6 +165,20 @@ class HttpServerTest {
     }
     assertThat(get(server, "/v1/kv/a..b/..c")).contains("/v1/kv/a..b/..c{}");
     assertThat(get(guarded, "/cluster/ui/")).contains("a proxy must remove its prefix");
+  }
+
+  @Test
+  void redirectsOnlyReadsWithASlashTooManyOrTooFew() throws IOException {
+    assertThat(get(server, "//v1/kv//a%20b?raw"))
+        .startsWith("HTTP/1.1 301 ")
+        .contains("Location: /v1/kv/a%20b?raw\r\n");
+    assertThat(get(server, "/v1/kv?recurse")).contains("Location: /v1/kv/?recurse\r\n");
+    assertThat(get(server, "///other.example/a")).contains("Location: /other.example/a\r\n");
+    assertThat(get(server, "//\\other.example/a")).startsWith("HTTP/1.1 400 ");
+    assertThat(get(server, "/ui//../v1/kv/a")).startsWith("HTTP/1.1 400 ");
+    assertThat(send(server, "PUT //v1/kv/a HTTP/1.1\nHost: localhost"))
+        .startsWith("HTTP/1.1 400 ")
+        .contains("use /v1/kv/a");
   }
 
   @Test
