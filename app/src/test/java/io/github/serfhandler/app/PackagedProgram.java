@@ -80,6 +80,14 @@ public final class PackagedProgram {
     }
   }
 
+  /**
+   * The same for a process that does many things one after the other, so that no limit fits all
+   * machines. The test needs a {@code Timeout}, for one that hangs.
+   */
+  public int awaitStatus() throws InterruptedException {
+    return process.waitFor();
+  }
+
   /** Sends a signal, named without SIG. */
   public PackagedProgram signal(String name) {
     try {

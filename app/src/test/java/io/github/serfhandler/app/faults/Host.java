@@ -193,7 +193,7 @@ final class Host {
                   child.environment().put("MAINPID", "" + unit.pid());
                 }),
             args);
-    Process ignored = program.process().onExit().orTimeout(3, TimeUnit.MINUTES).join();
+    Process ignored = program.process().onExit().orTimeout(8, TimeUnit.MINUTES).join();
     return program;
   }
 

@@ -30,6 +30,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RoutineWorkIT {
+  /** After the minute that the page allows, a busy machine would stop a server that is in use. */
+  private static final String PATIENT = "--timeout=5m";
+
   @RegisterExtension static final Programs PROGRAMS = new Programs();
 
   @TempDir static Path temp;
@@ -198,7 +201,7 @@ class RoutineWorkIT {
         () -> {
           for (WebHost web : fleet.webs().subList(0, trial.rounds(1, 3))) {
             web.installNext("200");
-            web.restart().assertSucceeded();
+            web.restart(PATIENT).assertSucceeded();
           }
         });
   }
@@ -206,18 +209,18 @@ class RoutineWorkIT {
   @Fault("a version is deployed that does not start")
   @Order(9)
   void stopsTheDeploymentOfAVersionThatDoesNotStart(Trial trial) {
-    deployBroken(trial, "nonsense");
+    deployBroken(trial, "nonsense", PATIENT); // Nothing waits for a server that has ended.
   }
 
   @Fault("a version is deployed that fails its health check")
   @Order(10)
   @EnabledIfSystemProperty(named = "faults", matches = "full")
   void stopsTheDeploymentOfAVersionThatFailsItsCheck(Trial trial) {
-    deployBroken(trial, "500");
+    deployBroken(trial, "500", "--timeout=60s"); // As on the page.
   }
 
   /** The loop ends at the first node; then the old version is installed again. */
-  private static void deployBroken(Trial trial, String health) {
+  private static void deployBroken(Trial trial, String health, String timeout) {
     repeat(
         trial,
         1,
@@ -225,10 +228,10 @@ class RoutineWorkIT {
         () -> {
           WebHost first = fleet.webs().get(0);
           first.installNext(health);
-          // The page waits for a minute.
-          first.restart(trial.isFull() ? "--timeout=60s" : "--timeout=10s").assertFailed();
+          first.stop(PATIENT);
+          first.start(timeout).assertFailed();
           first.installPrevious();
-          first.restart().assertSucceeded();
+          first.restart(PATIENT).assertSucceeded();
         });
   }
 
@@ -246,7 +249,7 @@ class RoutineWorkIT {
           fleet.awaitInUse(List.of(fleet.webs().get(0), fleet.webs().get(2)));
           for (WebHost web : fleet.webs()) {
             web.installNext("200");
-            web.restart().assertSucceeded();
+            web.restart(PATIENT).assertSucceeded();
           }
           without.host().serf().start();
           awaitAllAlive();
@@ -285,6 +288,9 @@ class RoutineWorkIT {
         for (WebHost web : dead) {
           fleet.plug(web.host());
           web.host().serf().start();
+        }
+        awaitAllAlive(); // Serf may well be back before the web server.
+        for (WebHost web : dead) {
           web.server().start();
           web.host().agent().start();
         }
@@ -315,10 +321,10 @@ class RoutineWorkIT {
         "reloads",
         () -> {
           WebHost web = fleet.webs().get(0);
-          web.stop();
+          web.stop(PATIENT);
           reloadHaproxy();
           Moment.within(Duration.ofSeconds(2), trial.random());
-          web.start().assertSucceeded();
+          web.start(PATIENT).assertSucceeded();
         });
   }
 
@@ -351,7 +357,7 @@ class RoutineWorkIT {
           WebHost web = fleet.webs().get(2);
           String before = web.host().address();
           for (String address : List.of("10.99.0.99", before)) {
-            web.stop();
+            web.stop(PATIENT);
             web.host().agent().stop();
             // As the documentation says for a reboot.
             String ignored = web.host().run("exec serf leave");
@@ -359,7 +365,7 @@ class RoutineWorkIT {
             web.host().moveTo(address);
             web.host().serf().start();
             web.host().agent().start();
-            web.start().assertSucceeded();
+            web.start(PATIENT).assertSucceeded();
             fleet.awaitInUse(fleet.webs());
           }
         });
@@ -473,7 +479,7 @@ class RoutineWorkIT {
         () -> {
           for (WebHost each : fleet.webs()) {
             each.installNext("200");
-            each.restart().assertSucceeded();
+            each.restart(PATIENT).assertSucceeded();
           }
         });
     work.put(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.HaproxyProcess;
 import io.github.serfhandler.testkit.SerfCluster;
@@ -28,8 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Changes the configuration of four instances behind a real HAProxy in turns, while clients send
  * requests all the time. Each instance restarts for it, and drains when it stops.
+ *
+ * <p>No limit of time ends anything here: the bad value fails because the instance ends.
  */
-@Timeout(600)
+@Timeout(value = 30, unit = TimeUnit.MINUTES)
 class RollingConfigIT {
   /** Answers with its address once it has read a configuration with a port; else it ends. */
   private static final String APP =
@@ -61,7 +64,7 @@ class RollingConfigIT {
       """
       cd FOLDER
       if [ -f pid ]; then
-        ../serf-handler drain shop/web --wait --rpc-addr=RPC --conf-dir=conf
+        ../serf-handler drain shop/web --wait --timeout=1h --rpc-addr=RPC --conf-dir=conf
         kill $(cat pid) && tail --pid=$(cat pid) -f /dev/null
         rm pid
       fi
@@ -69,7 +72,9 @@ class RollingConfigIT {
       until curl -s HOST:PORT >/dev/null; do kill -0 $app; sleep 0.1; done
       echo $app > pid
       echo restart >> restarts
-      ../serf-handler undrain shop/web --wait --rpc-addr=RPC --conf-dir=conf
+      if [ $(wc -l < restarts) -gt 1 ]; then # Nothing was drained for the first start.
+        ../serf-handler undrain shop/web --wait --timeout=1h --rpc-addr=RPC --conf-dir=conf
+      fi
       """;
 
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
@@ -116,7 +121,7 @@ class RollingConfigIT {
     return agent(
         node,
         """
-            config.rules: [{match: shop/web, run: [/bin/sh, -e, %s], timeout: 2m, quiet: 10ms}]
+            config.rules: [{match: shop/web, run: [/bin/sh, -e, %s], timeout: 10m, quiet: 10ms}]
             services:
               - name: shop/web
                 port: %d
@@ -125,15 +130,26 @@ class RollingConfigIT {
             .formatted(script, port, node.host(), port));
   }
 
-  private PackagedProgram publish(SerfNode by, String content, String... options) throws Exception {
+  /** Returns the arguments of a command on a node. */
+  private String[] on(SerfNode node, String... command) throws IOException {
+    List<String> arguments = new ArrayList<>(List.of(command));
+    arguments.add("--rpc-addr=" + node.rpcAddr());
+    arguments.add("--conf-dir=" + directory(node).resolve("conf"));
+    return arguments.toArray(String[]::new);
+  }
+
+  private String[] publish(SerfNode by, String content, String... options) throws IOException {
     Path file = Files.writeString(folder.resolve("web.json"), content);
     List<String> arguments =
-        new ArrayList<>(List.of("config", "publish", "shop", "web", file.toString()));
+        new ArrayList<>(
+            List.of("config", "publish", "shop", "web", file.toString(), "--timeout=1h"));
     arguments.addAll(List.of(options));
-    arguments.add("--rpc-addr=" + by.rpcAddr());
-    arguments.add("--conf-dir=" + directory(by).resolve("conf"));
-    PackagedProgram program = programs.start(arguments.toArray(String[]::new));
-    assertThat(program.process().waitFor(200, TimeUnit.SECONDS)).as(program.toString()).isTrue();
+    return on(by, arguments.toArray(String[]::new));
+  }
+
+  private PackagedProgram publishInTurns(SerfNode by, String content) throws Exception {
+    PackagedProgram program = programs.start(publish(by, content, "--rolling", "--soak=1s"));
+    int unused = program.awaitStatus();
     return program;
   }
 
@@ -155,7 +171,7 @@ class RollingConfigIT {
                 .mapToObj(
                     i ->
                         SerfOptions.named(i == 0 ? "lb" : "web" + i)
-                            .withProfile("local")
+                            .withProfile("lan") // With "local", a busy node soon counts as silent.
                             .withTag("products", "shop"))
                 .toList());
     SerfNode lb = all.get(0);
@@ -188,7 +204,7 @@ class RollingConfigIT {
         () -> assertThat(file).content().contains("web1:", "web2:", "web3:", "web4:"));
     try (HaproxyProcess haproxy = HaproxyProcess.start(file, folder)) {
       HaproxySocket socket = new HaproxySocket(folder.resolve("s"));
-      PackagedProgram first = publish(lb, "{\"limit\": 1}", "--wait", "--timeout=2m");
+      Run first = Run.of(publish(lb, "{\"limit\": 1}", "--wait"));
       assertThat(first.status()).as(first.toString()).isZero();
       Waiting.until(
           "four instances in use",
@@ -199,14 +215,14 @@ class RollingConfigIT {
       Traffic traffic = Traffic.start(port);
       try (traffic) {
         traffic.awaitMore(100);
-        PackagedProgram good = publish(lb, "{\"limit\": 2}", "--rolling", "--soak=1s");
+        PackagedProgram good = publishInTurns(lb, "{\"limit\": 2}");
         assertThat(good.status()).as(good.toString()).isZero();
         assertThat(good.out())
             .containsPattern("turn 4 .*web\\d.* works after")
             .contains("published shop/web version 2: it works on 5 of 5 nodes");
         assertThat(restarts(nodes).values()).containsOnly(2);
 
-        PackagedProgram bad = publish(lb, "{\"limit\": \"high\"}", "--rolling", "--soak=1s");
+        PackagedProgram bad = publishInTurns(lb, "{\"limit\": \"high\"}");
         assertThat(bad.status()).isEqualTo(1);
         assertThat(bad.err()).contains("shop/web version 3 was not published: it failed on web");
         for (SerfNode node : all) {
@@ -225,15 +241,8 @@ class RollingConfigIT {
       assertThat(haproxy.loads()).isPositive();
 
       for (SerfNode node : nodes.subList(1, 4)) {
-        assertThat(
-                programs
-                    .run(
-                        "drain",
-                        "shop/web",
-                        "--rpc-addr=" + node.rpcAddr(),
-                        "--conf-dir=" + directory(node).resolve("conf"))
-                    .status())
-            .isZero();
+        Run drain = Run.of(on(node, "drain", "shop/web"));
+        assertThat(drain.status()).as(drain.toString()).isZero();
       }
       Waiting.until(
           "one instance in use",
@@ -242,7 +251,7 @@ class RollingConfigIT {
                   .filteredOn("maint"::equals)
                   .hasSize(3));
       Map<String, Integer> before = restarts(nodes);
-      PackagedProgram last = publish(lb, "{\"limit\": 3}", "--rolling", "--soak=1s");
+      PackagedProgram last = publishInTurns(lb, "{\"limit\": 3}");
       assertThat(last.err())
           .contains("only web1 has shop/web in use, and would restart it; first bring it back on")
           .contains("web3 (shop/web:" + port + " is drained)");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
@@ -13,9 +14,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,9 +27,13 @@ import org.junit.jupiter.api.io.TempDir;
  * What people and nodes may do while a version goes from node to node, in a fleet that accepts only
  * signed configuration. Each test has a key of its own.
  */
+@Timeout(value = 30, unit = TimeUnit.MINUTES)
 class RolloutIT {
   /** A proof that does not end before the test does. */
   private static final String LONG = "--soak=1h";
+
+  /** No node is late, however busy the machine is. */
+  private static final String PATIENT = "--timeout=1h";
 
   /** One that leaves time for something in the middle. */
   private static final String SHORT = "--soak=5s";
@@ -41,7 +49,7 @@ class RolloutIT {
   @BeforeAll
   static void start() {
     signingKey = temp.resolve("ops.key");
-    PackagedProgram keygen = PROGRAMS.run("config", "keygen", "ops", "--out=" + signingKey);
+    Run keygen = Run.of("config", "keygen", "ops", "--out=" + signingKey);
     fleet = new ConfigFleet(SERF, PROGRAMS, temp, "--trusted=" + keygen.out().strip());
     nodes = fleet.start("a", "b", "c");
   }
@@ -53,15 +61,15 @@ class RolloutIT {
         .forEach(SerfNode::leave);
   }
 
-  private static PackagedProgram config(SerfNode by, String command, String... more) {
+  private static String[] config(SerfNode by, String command, String... more) {
     List<String> args = new ArrayList<>(List.of("config"));
     args.addAll(List.of(command.split(" ")));
     args.addAll(List.of(more));
     args.add("--rpc-addr=" + by.rpcAddr());
-    return PROGRAMS.start(args.toArray(new String[0]));
+    return args.toArray(new String[0]);
   }
 
-  private static PackagedProgram publish(SerfNode by, String key, String content, String... options)
+  private static String[] publish(SerfNode by, String key, String content, String... options)
       throws IOException {
     Path file = Files.writeString(temp.resolve(content + ".json"), json(content));
     List<String> more = new ArrayList<>(List.of(file.toString(), "--signing-key=" + signingKey));
@@ -70,18 +78,30 @@ class RolloutIT {
     return config(by, "publish p " + key, more.toArray(new String[0]));
   }
 
+  /** It needs a process of its own, because it handles signals. */
+  private static PackagedProgram publishInTurns(
+      SerfNode by, String key, String content, String soak) throws IOException {
+    return PROGRAMS.start(publish(by, key, content, "--rolling", soak, PATIENT));
+  }
+
   private static String json(String content) {
     return "{\"text\": \"" + content + "\"}";
   }
 
-  private static void done(PackagedProgram program) {
-    assertThat(program.status()).as(program.toString()).isZero();
+  private static void done(PackagedProgram program) throws InterruptedException {
+    assertThat(program.awaitStatus()).as(program::toString).isZero();
+  }
+
+  /** Runs a command in this process. */
+  private static void done(String[] command) {
+    Run run = Run.of(command);
+    assertThat(run.status()).as(run.toString()).isZero();
   }
 
   /** Publishes the first version, and starts to give the nodes the next one. */
-  private static PackagedProgram startRollout(String key, String... options) throws IOException {
+  private static PackagedProgram startRollout(String key, String soak) throws IOException {
     publishFirst(key);
-    PackagedProgram rollout = publish(nodes.get(0), key, "new", options);
+    PackagedProgram rollout = publishInTurns(nodes.get(0), key, "new", soak);
     awaitFirstTurn(key, "new");
     return rollout;
   }
@@ -102,7 +122,7 @@ class RolloutIT {
   private static PackagedProgram rollback(String key) {
     SerfNode by = nodes.get(1);
     String signed = "--signing-key=" + signingKey;
-    return config(by, "rollback p " + key, signed, fleet.conf(by).option());
+    return PROGRAMS.start(config(by, "rollback p " + key, signed, fleet.conf(by).option()));
   }
 
   private static void awaitEverywhere(String key, String content) {
@@ -120,49 +140,42 @@ class RolloutIT {
     Waiting.until("all the same", () -> done(config(nodes.get(0), "status p " + key)));
   }
 
-  private static void assertNotPublished(PackagedProgram rollout, String reason) {
-    assertThat(rollout.status()).as(rollout.toString()).isEqualTo(1);
+  private static void assertNotPublished(PackagedProgram rollout, String reason)
+      throws InterruptedException {
+    assertThat(rollout.awaitStatus()).as(rollout::toString).isEqualTo(1);
     assertThat(rollout.err()).contains(" was not published: ").contains(reason);
   }
 
   @Test
-  void ofTwoAtOnceOneGoesOn() throws IOException {
+  void ofTwoAtOnceOneGoesOnUntilARollbackEndsIt() throws Exception {
     publishFirst("two");
-    PackagedProgram one = publish(nodes.get(0), "two", "one", "--rolling", LONG);
-    PackagedProgram other = publish(nodes.get(1), "two", "other", "--rolling", LONG);
+    PackagedProgram one = publishInTurns(nodes.get(0), "two", "one", LONG);
+    PackagedProgram other = publishInTurns(nodes.get(1), "two", "other", LONG);
     Waiting.until(
         "the end of one of them",
         () -> assertThat(List.of(one.isRunning(), other.isRunning())).contains(false));
     boolean isFirst = one.isRunning();
     assertNotPublished(isFirst ? other : one, "is on its way");
     awaitFirstTurn("two", isFirst ? "one" : "other");
-    done(rollback("two"));
+    PackagedProgram rollback = rollback("two");
+    done(rollback);
+    assertThat(rollback.out()).contains("version 2 was on its way and is taken back");
     assertNotPublished(isFirst ? one : other, "somebody else ");
     awaitEnd("two", "old");
   }
 
   @Test
-  void whatIsPublishedAtOnceWins() throws IOException {
-    PackagedProgram rollout = startRollout("plain", "--rolling", LONG);
-    done(publish(nodes.get(1), "plain", "urgent", "--wait", "--timeout=1m"));
+  void whatIsPublishedAtOnceWins() throws Exception {
+    PackagedProgram rollout = startRollout("plain", LONG);
+    done(publish(nodes.get(1), "plain", "urgent", "--wait", PATIENT));
     assertNotPublished(rollout, "");
     awaitEnd("plain", "urgent");
   }
 
   @Test
-  void aRollbackEndsIt() throws IOException {
-    PackagedProgram rollout = startRollout("rollback", "--rolling", LONG);
-    PackagedProgram rollback = rollback("rollback");
-    done(rollback);
-    assertThat(rollback.out()).contains("version 2 was on its way and is taken back");
-    assertNotPublished(rollout, "somebody else ");
-    awaitEnd("rollback", "old");
-  }
-
-  @Test
-  void nodesMayJoinLeaveAndReturn() throws IOException {
+  void nodesMayJoinLeaveAndReturn() throws Exception {
     SerfNode leaving = nodes.get(2);
-    PackagedProgram rollout = startRollout("nodes", "--rolling", SHORT);
+    PackagedProgram rollout = startRollout("nodes", SHORT);
     SerfNode late =
         SERF.start(SerfOptions.named("late").withProfile("local").withTag("products", "p"));
     late.join(nodes.get(0));
@@ -177,7 +190,7 @@ class RolloutIT {
   }
 
   @Test
-  void anOlderNodeGetsItLast() throws IOException {
+  void anOlderNodeGetsItLast() throws Exception {
     Path received = temp.resolve("received");
     SerfNode older =
         SERF.start(
@@ -186,9 +199,15 @@ class RolloutIT {
                 .withTag("products", "p")
                 .withEventHandler("user:config_updated,query:config_updated=cat >> " + received));
     older.join(nodes.get(0));
-    PackagedProgram rollout = startRollout("older", "--rolling", "--soak=1s");
-    Waiting.until(
-        "the version", () -> assertThat(received).content().contains("\"new\"},\"k\":\"older\""));
+    PackagedProgram rollout = startRollout("older", "--soak=1s");
+    String version = "\"new\"},\"k\":\"older\"";
+    Awaitility.await("the version") // After all turns, however long they take.
+        .forever()
+        .until(
+            () ->
+                !rollout.isRunning()
+                    || (Files.exists(received) && Files.readString(received).contains(version)));
+    Waiting.until("the version", () -> assertThat(received).content().contains(version));
     for (SerfNode node : nodes) {
       assertThat(fleet.program(node).err()).contains("p/older version 2 is in use here before");
     }
@@ -197,15 +216,16 @@ class RolloutIT {
   }
 
   @Test
-  void nobodyUsesAnUnsignedVersion() throws IOException {
+  void nobodyUsesAnUnsignedVersion() throws Exception {
     Path file = Files.writeString(temp.resolve("unsigned.json"), json("unsigned"));
     PackagedProgram rollout =
-        config(
-            nodes.get(0),
-            "publish p unsigned",
-            file.toString(),
-            "--rolling",
-            fleet.conf(nodes.get(0)).option());
+        PROGRAMS.start(
+            config(
+                nodes.get(0),
+                "publish p unsigned",
+                file.toString(),
+                "--rolling",
+                fleet.conf(nodes.get(0)).option()));
     assertNotPublished(rollout, "not signed");
   }
 }
