@@ -1,5 +1,6 @@
 package io.github.serfhandler.health;
 
+import io.github.serfhandler.catalog.Listing;
 import java.time.Instant;
 
 /**
@@ -20,5 +21,17 @@ public record CheckState(
   /** Returns the output for everybody, and for other nodes: its words, without values. */
   public String publicOutput() {
     return CheckSecrets.withoutValues(output);
+  }
+
+  /** Returns it as Consul lists it, where a check without a result is critical. */
+  public Listing.Check listed(String notes, String shownOutput) {
+    return new Listing.Check(
+        check.id(),
+        check.name(),
+        check.kind().type(),
+        (status == HealthStatus.PENDING ? HealthStatus.CRITICAL : status).word(),
+        notes,
+        shownOutput,
+        LocalService.isNode(serviceId));
   }
 }

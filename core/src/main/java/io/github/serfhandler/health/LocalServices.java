@@ -8,7 +8,6 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.record.NodeRecords;
 import io.github.serfhandler.record.RecordExchange;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.WorkerThread;
@@ -19,10 +18,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,7 +27,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,8 +36,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It lives as long as the process, also when the settings are read again. {@link Registrations}
  * has the services with the states of their checks, {@link Drains} which ones are out of use by
- * hand, {@link AnnouncedTags} what other nodes see now. All answers are made of these three, and so
- * is the {@link TagPlan}.
+ * hand, {@link AnnouncedTags} what other nodes see now. From these three, {@link Announcer} decides
+ * what other nodes are told, and {@link StateReport} explains it. This class is their lock, and the
+ * way to them for the API and the commands.
  *
  * <p>Invalid calls throw an {@link IllegalArgumentException} with one line for the user.
  */
@@ -55,15 +51,6 @@ public final class LocalServices {
    * not touch what others add to the node later.
    */
   public static final String APPLICATIONS = "*applications";
-
-  /** For so long, the thread that sets the tags uses the record of the one that sends it. */
-  private static final long RECORD_NANOS = Duration.ofMillis(5).toNanos();
-
-  /**
-   * What services leave free in the tags while all nodes read the record: for the tag of the peer
-   * port, and those that people set.
-   */
-  private static final int SPARE_TAG_BYTES = 56;
 
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
@@ -78,42 +65,19 @@ public final class LocalServices {
   @GuardedBy("this")
   private final AnnouncedTags tags;
 
-  /** The last one. */
   @GuardedBy("this")
-  private TagPlan plan = new TagPlan(new ServiceTags(Map.of()), OwnTags.NONE, Set.of(), "");
-
-  /** The hash of the last record. */
-  @GuardedBy("this")
-  private String told = "";
-
-  /** Whether it has changed since the last {@link #hasNews}. */
-  @GuardedBy("this")
-  private boolean hasNews;
-
-  /** When the last record was made. */
-  @GuardedBy("this")
-  private long recordedAt;
-
-  /** Whether something has changed since. */
-  private volatile boolean isUnrecorded = true;
-
-  /** Whether a product that only a removed service had may leave the tags. */
-  @GuardedBy("this")
-  private boolean hasNewSettings;
-
-  /** Tells the other nodes of all services; null where only the tags do. */
-  private volatile @Nullable RecordExchange records;
+  private final Announcer announcer;
 
   /** Where changes are kept; null before {@link #open}. */
   @GuardedBy("this")
   private @Nullable Path directory;
 
-  /**
-   * Whether the announced states are from before a start of the machine, which has restarted all
-   * services. False once the tags are known.
-   */
+  /** Whether the first tags are from before a start of the machine, and of all its services. */
   @GuardedBy("this")
   private boolean hasRebooted;
+
+  /** Tells the other nodes of all services; null where only the tags do. */
+  private volatile @Nullable RecordExchange records;
 
   private volatile Runnable monitor = () -> {};
   private volatile @Nullable Runnable publisher;
@@ -133,6 +97,7 @@ public final class LocalServices {
             () -> publisher != null && olderNodesIn() == 0,
             this::withUntagged,
             nanoTime);
+    this.announcer = new Announcer(registrations, drains, tags, nanoTime);
   }
 
   /**
@@ -198,8 +163,7 @@ public final class LocalServices {
   /** Returns what people are told now. */
   @GuardedBy("this")
   private StateReport report() {
-    return new StateReport(
-        registrations, registrations.nodes(), drains, tags, plan.missing(), nanoTime.getAsLong());
+    return announcer.report();
   }
 
   /** Returns whether it keeps this directory and has read the tags, so that it can answer. */
@@ -247,9 +211,9 @@ public final class LocalServices {
     publisher = task;
   }
 
-  /** Tells both of a change. */
-  private void changed() {
-    isUnrecorded = true;
+  /** Tells the record, the monitor and the publisher of a change. */
+  private synchronized void changed() {
+    announcer.changed();
     RecordExchange exchange = records;
     if (exchange != null) {
       exchange.wake();
@@ -287,7 +251,7 @@ public final class LocalServices {
   public synchronized void configure(List<LocalService> configured) {
     List<Registration> before = registrations.checked();
     registrations.configure(configured).forEach(tags::withdraw);
-    hasNewSettings = true;
+    announcer.newSettings();
     for (Registration one : registrations.checked()) {
       if (!before.contains(one)) {
         adopt(one);
@@ -468,9 +432,26 @@ public final class LocalServices {
     registrations.forgetOwners(hasUsers, hasToken);
   }
 
-  /** Returns the IDs of the {@linkplain Registrations#guests guests}. */
-  synchronized Set<String> guests() {
-    return registrations.guests().stream().map(Registration::id).collect(Collectors.toSet());
+  /**
+   * Returns all services for the {@link MetadataPublisher}, as of one moment: who has registered
+   * one must not be asked after it has left.
+   *
+   * @param node the address of this node; null while it is unknown
+   */
+  synchronized List<MetadataPublisher.Source> sources(@Nullable InetAddress node) {
+    Set<Registration> guests = registrations.guests();
+    StateReport report = report();
+    List<MetadataPublisher.Source> sources = new ArrayList<>();
+    for (Registration one : registrations.counted()) {
+      boolean warns = report.state(one).status() == HealthStatus.WARNING;
+      boolean isShown = !guests.contains(one) && !one.isUnresolved();
+      sources.add(
+          new MetadataPublisher.Source(
+              one.resolved(),
+              isShown ? one.metadata(node).withWarning(warns) : null,
+              one.isWithoutToken()));
+    }
+    return sources;
   }
 
   /**
@@ -788,9 +769,8 @@ public final class LocalServices {
       verify();
     }
     drains.moveConfigured(tags.own().services());
-    if (isFirst) {
+    if (isFirst && !hasRebooted) {
       registrations.all().forEach(this::adopt);
-      hasRebooted = false;
     }
   }
 
@@ -800,119 +780,29 @@ public final class LocalServices {
    */
   @GuardedBy("this")
   private void adopt(Registration one) {
-    if (!hasRebooted && !one.service.isNode() && !one.isUnresolved()) {
+    if (!one.service.isNode() && !one.isUnresolved()) {
       report().announcedState(one).ifPresent(state -> registrations.checks.adopt(one, state));
     }
   }
 
-  /** Returns the states of all services that count, as other nodes are told them. */
-  @GuardedBy("this")
-  private Map<Registration, TagPlan.State> states(StateReport report) {
-    Map<Registration, TagPlan.State> states = new LinkedHashMap<>();
-    Predicate<Registration> isShadowed = tags.shadowed();
-    for (Registration one : registrations.counted()) {
-      if (one.isUnresolved()) {
-        continue;
-      }
-      TagPlan.State state = one.checks.stateForTags(report.isOut(one), report.now());
-      states.put(
-          one,
-          state != TagPlan.State.WORKS && isShadowed.test(one) ? TagPlan.State.PENDING : state);
-    }
-    return states;
-  }
-
-  /**
-   * Brings the record of this node up to date, which others get at once. The thread that sets the
-   * tags may wait for Serf meanwhile.
-   */
+  /** See {@link Announcer#record}. */
   private synchronized void record() {
-    RecordExchange exchange = records;
-    boolean isPlanned = !plan.tags().all().isEmpty(); // Before, the services of others are unknown.
-    long now = nanoTime.getAsLong();
-    boolean isCurrent = !isUnrecorded && now - recordedAt < RECORD_NANOS;
-    if (exchange == null || !exchange.exists() || !isPlanned || isCurrent) {
-      return;
-    }
-    isUnrecorded = false;
-    recordedAt = now;
-    StateReport report = report();
-    String hash = exchange.update(report.recorded(plan, states(report), exchange));
-    hasNews |= !hash.equals(told);
-    told = hash;
+    announcer.record(records);
   }
 
   /** Returns whether others were told anything new since the last call. */
   synchronized boolean hasNews() {
-    record(); // The time may have changed something.
-    boolean had = hasNews;
-    hasNews = false;
-    return had;
+    return announcer.hasNews(records);
   }
 
   /** Returns the tags that the node should have; the record has all services by then. */
   synchronized TagPlan plan(ServiceTags present) {
-    StateReport report = report();
-    Map<Registration, TagPlan.State> states = states(report);
-    List<TagPlan.Candidate> services = new ArrayList<>();
-    states.forEach(
-        (one, state) ->
-            services.add(
-                new TagPlan.Candidate(
-                    one.resolved(),
-                    tags.announcedIn(one) > 0 ? TagPlan.State.PENDING : state,
-                    !one.isWithoutToken())));
-    Set<String> out = new HashSet<>(drains.now().of(Owner.OPERATOR).entries());
-    if (report.nodeFailure(Owner.OPERATOR).isPresent()) {
-      out.add(ALL);
-    }
-    RecordExchange exchange = records;
-    TagPlan next = null;
-    if (exchange != null) {
-      TagPlan planned =
-          TagPlan.of(
-              present.with(Node.RECORD, NodeRecords.ANY_HASH),
-              tags.own(),
-              services,
-              out,
-              /* hasRecord= */ true,
-              hasNewSettings,
-              exchange.olderNodesIn() == 0 ? 0 : SPARE_TAG_BYTES);
-      String hash =
-          Node.encodedSize(planned.tags().all()) > Node.MAX_TAG_BYTES
-              ? exchange.end()
-              : exchange.update(report.recorded(planned, states, exchange));
-      next = hash.isEmpty() ? null : planned.withRecord(hash);
-    }
-    if (next == null) {
-      ServiceTags found = exchange == null ? present : present.with(Node.RECORD, "");
-      next =
-          TagPlan.of(
-              found,
-              tags.own(),
-              services,
-              out,
-              /* hasRecord= */ false,
-              hasNewSettings,
-              /* spare= */ 0);
-    }
-    if (!next.problem().isEmpty() && !next.problem().equals(plan.problem())) {
-      LOG.log(Level.WARNING, next.problem());
-    }
-    plan = next;
-    hasNewSettings &= !next.tags().equals(present); // Nothing had to leave.
-    return next;
+    return announcer.plan(present, records);
   }
 
   /** Returns the nanoseconds until {@link #plan} may return something else without a change. */
   synchronized long planIn() {
-    long now = nanoTime.getAsLong();
-    long next = WorkerThread.NEVER;
-    for (Registration one : registrations.counted()) {
-      long wait = tags.announcedIn(one);
-      next = Math.min(next, Math.min(one.checks.returnIn(now), wait > 0 ? wait : next));
-    }
-    return next;
+    return announcer.planIn();
   }
 
   /**
@@ -932,10 +822,7 @@ public final class LocalServices {
   /** Returns the next tags, and remembers first what will be added. */
   synchronized ServiceTags next(ServiceTags present) {
     read(present);
-    TagPlan next = plan(present);
-    hasNewSettings = false;
-    tags.set(next);
-    return next.tags();
+    return announcer.next(present, records);
   }
 
   /** Returns whether the tags have lost entries: Serf forgets them when it reads its settings. */
@@ -953,12 +840,12 @@ public final class LocalServices {
    * when it restarts or reads its settings. They return within seconds.
    */
   public synchronized List<ServiceRegistration> missingIn(Node self) {
-    return report().missingIn(new ServiceTags(self.tags()));
+    return announcer.missingIn(new ServiceTags(self.tags()));
   }
 
   /** Returns why a service cannot be announced, and how to fix it; empty if all can be. */
   synchronized String problem() {
-    return plan.problem();
+    return announcer.problem();
   }
 
   /** Returns the services whose checks do not count, since others announce them in the tags. */

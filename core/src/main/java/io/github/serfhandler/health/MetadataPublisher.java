@@ -4,7 +4,6 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
-import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.config.Broadcaster;
@@ -110,6 +109,14 @@ public final class MetadataPublisher implements FollowListener, AutoCloseable {
   private final Map<Key, Long> unused = new HashMap<>();
 
   private final Set<String> logged = new HashSet<>();
+
+  /**
+   * A service of this node. Immutable.
+   *
+   * @param metadata null if it is at no place, or at that of somebody else
+   */
+  record Source(
+      LocalService service, @Nullable InstanceMetadata metadata, boolean isWithoutToken) {}
 
   private record Service(String product, String name) implements Comparable<Service> {
     @Override
@@ -376,48 +383,28 @@ public final class MetadataPublisher implements FollowListener, AutoCloseable {
     SortedMap<Service, Registered> all = new TreeMap<>();
     String firstProduct = seen.defaultProduct().orElse("");
     InetAddress node = seen.node(seen.self()).map(Node::addr).orElse(null);
-    Set<String> guests = services.guests();
-    for (ServiceState state : services.services()) {
-      LocalService service = state.service();
+    for (Source source : services.sources(node)) {
+      LocalService service = source.service();
       String product = service.product().isEmpty() ? firstProduct : service.product();
       if (product.isEmpty()) {
         continue; // The node does not belong to a product yet.
       }
       Service name = new Service(product, service.name());
       ids.put(service.id(), name);
-      if (guests.contains(service.id()) || service.details().isUnresolved()) {
+      InstanceMetadata metadata = source.metadata();
+      if (metadata == null) {
         continue;
       }
       Registered instances =
           all.computeIfAbsent(name, unseen -> new Registered(new TreeMap<>(), new TreeMap<>()));
       String place = NodeMetadata.place(service.addr(), service.port());
-      LocalService shown =
-          services.isWithoutToken(service) ? service.withOwnAddresses(node) : service;
-      InstanceMetadata metadata =
-          shown.metadata().withWarning(state.status() == HealthStatus.WARNING);
-      instances.all().merge(place, metadata, MetadataPublisher::both);
+      instances.all().merge(place, metadata, Announcer::both);
       instances
           .signable()
           .merge(
-              place,
-              services.isWithoutToken(service) ? InstanceMetadata.NONE : metadata,
-              MetadataPublisher::both);
+              place, source.isWithoutToken() ? InstanceMetadata.NONE : metadata, Announcer::both);
     }
     return all;
-  }
-
-  /** Returns what two services have at one place, as a server for TCP and UDP. */
-  static InstanceMetadata both(InstanceMetadata one, InstanceMetadata other) {
-    List<String> tags = new ArrayList<>(one.labels().tags());
-    tags.addAll(other.labels().tags());
-    Map<String, String> meta = new HashMap<>(one.labels().meta());
-    meta.putAll(other.labels().meta());
-    ServiceMetadata labels = new ServiceMetadata(tags, meta);
-    return new InstanceMetadata(
-        labels.isTooLong() ? other.labels() : labels,
-        other.taggedAddresses(),
-        other.weights(),
-        one.isWarning() || other.isWarning());
   }
 
   /** What there is to do for one service. */

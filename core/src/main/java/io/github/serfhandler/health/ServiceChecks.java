@@ -135,26 +135,24 @@ final class ServiceChecks {
     return wasAwaited || !check.state().equals(old);
   }
 
-  /** Returns the state for the tags, which follow a service that flaps with a delay. */
-  TagPlan.State stateForTags(boolean isDrained, long now) {
-    HealthStatus status = worst();
-    boolean fails = status == HealthStatus.CRITICAL;
-    boolean isOut = isDrained || isAwaited();
-    if (status == HealthStatus.PENDING) {
-      return TagPlan.State.PENDING;
-    }
+  /**
+   * Takes what is announced now, and returns whether the service works but has failed too often to
+   * be back already.
+   *
+   * @param isOut whether it is out of use anyway, as for a restart
+   */
+  boolean holdsBack(boolean isOut, boolean fails, long now) {
     if (isOut) {
       expectRestart();
     }
     if (isRestarting) {
       isRestarting = isOut || fails;
-    } else if (isDamped) {
-      isOut = damper.update(fails, now) && !fails;
+      return false;
     }
-    return isOut ? TagPlan.State.OUT : fails ? TagPlan.State.FAILED : TagPlan.State.WORKS;
+    return isDamped && damper.update(fails, now) && !fails;
   }
 
-  /** Returns the nanoseconds until {@link #stateForTags} may change without a new result. */
+  /** Returns the nanoseconds until {@link #holdsBack} may change without a new result. */
   long returnIn(long now) {
     return damper.remaining(now);
   }
@@ -162,11 +160,6 @@ final class ServiceChecks {
   /** Returns whether the service works, but is still announced as down. */
   boolean isDelayed() {
     return damper.isWaiting();
-  }
-
-  /** Returns whether the service works and was announced so, if it was not drained. */
-  boolean isInUse() {
-    return worst() != HealthStatus.CRITICAL && !isAwaited() && !isDelayed();
   }
 
   /** Returns the nanoseconds until one of the checks has failed for too long. */

@@ -1,36 +1,23 @@
 package io.github.serfhandler.health;
 
-import io.github.serfhandler.catalog.InstanceMetadata;
-import io.github.serfhandler.catalog.Listing;
-import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
-import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.health.DrainedServices.Drain;
-import io.github.serfhandler.json.JsonObject;
-import io.github.serfhandler.record.RecordExchange;
-import io.github.serfhandler.record.RecordedService;
-import io.github.serfhandler.record.RecordedService.State;
-import io.github.serfhandler.util.Addresses;
-import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What people and other nodes are told about the services of this node: the state of each one, and
- * why it is out of use. Made anew for each question, and used under the lock of {@link
- * LocalServices}.
+ * The words for the services of this node: the state of each one, and why it is out of use. It
+ * explains what {@link Announcer} decides. Made anew for each question, and used under the lock of
+ * {@link LocalServices}.
  *
  * <p>A service that is drained shows that first. Then come a failed check of the node, the worst of
  * its own checks, and what keeps a working service from being announced.
@@ -51,11 +38,6 @@ record StateReport(
 
   /** There is no space in an answer for all of a node whose tags are full. */
   private static final int MAX_UNANNOUNCED = 5;
-
-  /** Returns whether a service is out of use, whatever its own checks say. */
-  boolean isOut(Registration service) {
-    return drains.of(service).isPresent() || nodeFailure(service.owner()).isPresent();
-  }
 
   /**
    * Returns a failed check of the node that takes the services of somebody out of use.
@@ -95,19 +77,6 @@ record StateReport(
             service ->
                 tags.own().services().contains(service.place())
                     && service.checks.worst() == HealthStatus.PENDING);
-  }
-
-  /** Returns the services that work, and that the tags of this node have lost. */
-  List<ServiceRegistration> missingIn(ServiceTags present) {
-    if (tags.own().areIn(present)) {
-      return List.of();
-    }
-    List<String> found = present.entries(ServiceTags.SVC);
-    return registrations.counted().stream()
-        .filter(one -> tags.own().services().contains(one.place()) && !found.contains(one.place()))
-        .filter(one -> one.checks.isInUse() && !isOut(one))
-        .map(Registration::inCatalog)
-        .toList();
   }
 
   /** Returns the services in the order of their registration. */
@@ -197,7 +166,7 @@ record StateReport(
     return reasons;
   }
 
-  private String downReason(ServiceRegistration service) {
+  String downReason(ServiceRegistration service) {
     Optional<Drain> drain = drains.of(service);
     if (drain.isPresent()) {
       return drain.get().toString();
@@ -211,178 +180,12 @@ record StateReport(
     return downReason(state);
   }
 
-  private static String downReason(ServiceState state) {
+  static String downReason(ServiceState state) {
     if (state.status() == HealthStatus.CRITICAL && !state.drained()) {
       return "check failed at %s: %s"
           .formatted(ServiceFiles.time(state.since()), CheckSecrets.withoutValues(state.reason()));
     }
     return state.reason().isEmpty() ? RETURNS : state.reason();
-  }
-
-  /**
-   * Returns all services of this node for its record: those that the tags name, and the others.
-   *
-   * @param named the last plan of the tags, which Serf may not have yet
-   * @param states of the registered services; pending ones are not told before they have a result
-   * @param exchange knows the record before
-   */
-  SortedMap<String, RecordedService> recorded(
-      TagPlan named, Map<Registration, TagPlan.State> states, RecordExchange exchange) {
-    Map<String, ServiceRegistration> inTags = new HashMap<>();
-    List<ServiceRegistration> announced = named.tags().node().services();
-    for (ServiceRegistration one : announced) {
-      OwnTags.entries(one).forEach(entry -> inTags.putIfAbsent(entry, one));
-    }
-    Map<String, List<Registration>> registered =
-        new LinkedHashMap<>(); // Several can be at a place.
-    Set<Registration> guests = registrations.guests();
-    InetAddress address = exchange.address();
-    Predicate<Registration> isShadowed = tags.shadowed();
-    states.forEach(
-        (service, state) -> {
-          if (guests.contains(service) && service.service.port() > 0) {
-            return;
-          }
-          ServiceRegistration found = inTags.get(service.place());
-          boolean hasProduct = !service.resolved().product().isEmpty();
-          if (found != null || (hasProduct && state != TagPlan.State.PENDING)) {
-            registered
-                .computeIfAbsent(
-                    found == null ? service.place() : found.toString(), place -> new ArrayList<>())
-                .add(service);
-          }
-        });
-    SortedMap<String, RecordedService> services = new TreeMap<>();
-    Set<String> own = tags.ownOrWithdrawn();
-    own.addAll(named.own().services());
-    for (ServiceRegistration one : announced) {
-      boolean isRemoved = OwnTags.entries(one).stream().anyMatch(own::contains);
-      if (!registered.containsKey(one.toString()) && !isRemoved) {
-        services.put(one.toString(), recorded(one));
-      }
-    }
-    registered.forEach(
-        (place, all) -> {
-          Registration worst = all.get(0);
-          for (Registration other : all) {
-            // Of workers without a port, one that works is enough.
-            boolean counts =
-                worst.service.port() == 0 ? !isDown(states, other) : isDown(states, other);
-            worst = counts ? other : worst;
-          }
-          ServiceRegistration found = inTags.get(worst.place());
-          boolean isPending = states.get(worst) == TagPlan.State.PENDING;
-          boolean isNew = worst.checks.isUnreported() || (isPending && worst.followsEnded);
-          boolean isDown =
-              isPending ? isNew || (found != null && found.down()) : isDown(states, worst);
-          InstanceMetadata metadata =
-              all.stream()
-                  .filter(one -> !guests.contains(one) && registrations.mayDescribe(one))
-                  .map(one -> one.metadata(address))
-                  .reduce(MetadataPublisher::both)
-                  .orElse(InstanceMetadata.NONE);
-          boolean hasNotWorked = found == null || found.starting();
-          boolean isStarting = (exchange.isStarting(place) && hasNotWorked) || isNew;
-          List<Registration> listed =
-              all.stream().filter(one -> !guests.contains(one) && !isShadowed.test(one)).toList();
-          Owner owner = listed.contains(worst) ? worst.owner() : Owner.OPERATOR;
-          Listing listing =
-              new Listing(
-                  listed.stream()
-                      .filter(one -> !one.service.hasDerivedId())
-                      .map(one -> entry(one, /* hasLabels= */ listed.size() > 1))
-                      .toList(),
-                  isDown && drains.isInMaintenance(worst.inCatalog(), owner));
-          RecordedService service =
-              recorded(state(worst), isDown, isStarting, found != null, metadata.with(listing));
-          services.put(
-              place, worst.isWithoutToken() ? service.of("user " + worst.owner().user()) : service);
-        });
-    return services;
-  }
-
-  private static boolean isDown(Map<Registration, TagPlan.State> states, Registration service) {
-    TagPlan.State state = states.get(service);
-    return state == TagPlan.State.OUT || state == TagPlan.State.FAILED;
-  }
-
-  /** Returns one that only the tags name. */
-  private RecordedService recorded(ServiceRegistration service) {
-    boolean isDrained = drains.of(service).isPresent();
-    State state =
-        isDrained
-            ? State.DRAINED
-            : !service.down() ? State.WORKS : service.starting() ? State.STARTING : State.FAILS;
-    Listing listing = new Listing(List.of(), drains.isInMaintenance(service, Owner.OPERATOR));
-    return new RecordedService(
-        state,
-        true,
-        state.isDown() ? downReason(service) : "",
-        0,
-        InstanceMetadata.NONE.with(listing));
-  }
-
-  /**
-   * Returns a service with all checks that count for it, as the catalog of other nodes lists it.
-   */
-  private Listing.Entry entry(Registration one, boolean hasLabels) {
-    List<Listing.Check> checks = new ArrayList<>();
-    drains.nodeCheck(/* withApplications= */ one.isOpen()).ifPresent(checks::add);
-    for (Registration node : nodes) {
-      if (node.owner().mayChange(one.owner())) {
-        node.checks.states().forEach(check -> checks.add(listed(check, /* isOfNode= */ true)));
-      }
-    }
-    drains.check(one).ifPresent(checks::add);
-    one.checks.states().forEach(check -> checks.add(listed(check, /* isOfNode= */ false)));
-    ServiceDetails details = one.service.details();
-    boolean mayDescribe = registrations.mayDescribe(one);
-    return new Listing.Entry(
-        one.id(),
-        details.name(),
-        Addresses.parse(details.address()) != null,
-        checks,
-        mayDescribe ? details.unused() : JsonObject.EMPTY,
-        mayDescribe && hasLabels
-            ? new ServiceMetadata(one.service.tags(), one.service.meta())
-            : ServiceMetadata.NONE);
-  }
-
-  private static Listing.Check listed(CheckState state, boolean isOfNode) {
-    CheckSpec check = state.check();
-    HealthStatus status =
-        state.status() == HealthStatus.PENDING ? HealthStatus.CRITICAL : state.status();
-    return new Listing.Check(
-        check.id(),
-        check.name(),
-        check.kind().type(),
-        status.word(),
-        SafeText.shorten(check.options().notes(), Listing.MAX_NOTE),
-        status == HealthStatus.PASSING
-            ? ""
-            : SafeText.shorten(state.publicOutput(), Listing.MAX_NOTE),
-        isOfNode);
-  }
-
-  private static RecordedService recorded(
-      ServiceState known,
-      boolean isDown,
-      boolean isStarting,
-      boolean isInTags,
-      InstanceMetadata metadata) {
-    boolean warns = !isDown && known.status() == HealthStatus.WARNING;
-    String reason =
-        isDown ? downReason(known) : warns ? CheckSecrets.withoutValues(known.reason()) : "";
-    return new RecordedService(
-        warns
-            ? State.WARNS
-            : !isDown
-                ? State.WORKS
-                : known.drained() ? State.DRAINED : isStarting ? State.STARTING : State.FAILS,
-        isInTags,
-        SafeText.shorten(reason, RecordedService.MAX_REASON),
-        reason.isEmpty() ? 0 : known.since().getEpochSecond(),
-        metadata);
   }
 
   /** Returns the registered service that an entry of the tags describes; null if there is none. */

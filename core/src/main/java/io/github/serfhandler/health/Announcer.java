@@ -1,0 +1,432 @@
+package io.github.serfhandler.health;
+
+import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.Listing;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.record.NodeRecords;
+import io.github.serfhandler.record.RecordExchange;
+import io.github.serfhandler.record.RecordedService;
+import io.github.serfhandler.record.RecordedService.State;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a service of this node is announced, and whether as one that is in use. Used
+ * under the lock of {@link LocalServices}.
+ *
+ * <p>{@link #stateOf} has all reasons, in their order. Its answers go two ways: into the record,
+ * which other nodes get at once, and into a {@link TagPlan}, which only adds what has space in the
+ * tags. {@link ServiceMonitor} sets these when Serf may be disturbed again.
+ */
+final class Announcer {
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+
+  /** For so long, the thread that sets the tags uses the record of the one that sends it. */
+  private static final long RECORD_NANOS = Duration.ofMillis(5).toNanos();
+
+  /**
+   * What services leave free in the tags while all nodes read the record: for the tag of the peer
+   * port, and those that people set.
+   */
+  private static final int SPARE_TAG_BYTES = 56;
+
+  private final Registrations registrations;
+  private final Drains drains;
+  private final AnnouncedTags tags;
+  private final LongSupplier nanoTime;
+
+  /** The last one. */
+  private TagPlan plan = new TagPlan(new ServiceTags(Map.of()), OwnTags.NONE, Set.of(), "");
+
+  /** When the last record was made; null if something has changed since. */
+  private @Nullable Long recordedAt;
+
+  /** The hash of the last record. */
+  private String told = "";
+
+  /** Whether it has changed since the last {@link #hasNews}. */
+  private boolean hasNews;
+
+  /** Whether a product that only a removed service had may leave the tags. */
+  private boolean hasNewSettings;
+
+  Announcer(Registrations registrations, Drains drains, AnnouncedTags tags, LongSupplier nanoTime) {
+    this.registrations = registrations;
+    this.drains = drains;
+    this.tags = tags;
+    this.nanoTime = nanoTime;
+  }
+
+  /** Returns the states of the services that are at a place, and that the settings do not hide. */
+  private Map<Registration, TagPlan.State> states(StateReport report) {
+    Map<Registration, TagPlan.State> states = new LinkedHashMap<>();
+    Predicate<Registration> isShadowed = tags.shadowed();
+    for (Registration one : registrations.counted()) {
+      if (!one.isUnresolved()) {
+        states.put(one, stateOf(one, report, isShadowed));
+      }
+    }
+    return states;
+  }
+
+  /** Returns what other nodes are told of a service; pending leaves them with what they know. */
+  private TagPlan.State stateOf(
+      Registration one, StateReport report, Predicate<Registration> isShadowed) {
+    HealthStatus status = one.checks.worst();
+    if (status == HealthStatus.PENDING) {
+      return TagPlan.State.PENDING;
+    }
+    boolean fails = status == HealthStatus.CRITICAL;
+    boolean isOut = isOut(one, report);
+    boolean isFlapping = one.checks.holdsBack(isOut, fails, report.now());
+    if (!fails && !isOut && !isFlapping) {
+      return TagPlan.State.WORKS;
+    } else if (isShadowed.test(one)) {
+      return TagPlan.State.PENDING; // It may not take the instance of somebody else out of use.
+    }
+    return isOut || isFlapping ? TagPlan.State.OUT : TagPlan.State.FAILED;
+  }
+
+  /**
+   * Returns whether a service is out of use, whatever its own checks say: it is drained, has not
+   * worked since its drain, or a check of the node fails.
+   */
+  private boolean isOut(Registration one, StateReport report) {
+    return drains.of(one).isPresent()
+        || one.checks.isAwaited()
+        || report.nodeFailure(one.owner()).isPresent();
+  }
+
+  /** Returns the services that work, and that the tags of this node have lost. */
+  List<ServiceRegistration> missingIn(ServiceTags present) {
+    if (tags.own().areIn(present)) {
+      return List.of();
+    }
+    StateReport report = report();
+    List<String> found = present.entries(ServiceTags.SVC);
+    return registrations.counted().stream()
+        .filter(one -> tags.own().services().contains(one.place()) && !found.contains(one.place()))
+        .filter(one -> one.checks.worst() != HealthStatus.CRITICAL && !one.checks.isDelayed())
+        .filter(one -> !isOut(one, report))
+        .map(Registration::inCatalog)
+        .toList();
+  }
+
+  /** Returns the words for the present states. */
+  StateReport report() {
+    return new StateReport(
+        registrations, registrations.nodes(), drains, tags, plan.missing(), nanoTime.getAsLong());
+  }
+
+  /** Returns why a service cannot be announced, and how to fix it; empty if all can be. */
+  String problem() {
+    return plan.problem();
+  }
+
+  /** Something has changed, so that the last record may be wrong. */
+  void changed() {
+    recordedAt = null;
+  }
+
+  /** The services of the settings were replaced. */
+  void newSettings() {
+    hasNewSettings = true;
+  }
+
+  /**
+   * Brings the record of this node up to date, which others get at once. The thread that sets the
+   * tags may wait for Serf meanwhile.
+   *
+   * @param exchange null where only the tags tell
+   */
+  void record(@Nullable RecordExchange exchange) {
+    boolean isPlanned = !plan.tags().all().isEmpty(); // Before, the services of others are unknown.
+    long now = nanoTime.getAsLong();
+    boolean isCurrent = recordedAt != null && now - recordedAt < RECORD_NANOS;
+    if (exchange == null || !exchange.exists() || !isPlanned || isCurrent) {
+      return;
+    }
+    recordedAt = now;
+    StateReport report = report();
+    String hash = exchange.update(recorded(report, plan, states(report), exchange));
+    hasNews |= !hash.equals(told);
+    told = hash;
+  }
+
+  /** Returns whether others were told anything new since the last call. */
+  boolean hasNews(@Nullable RecordExchange exchange) {
+    record(exchange); // The time may have changed something.
+    boolean had = hasNews;
+    hasNews = false;
+    return had;
+  }
+
+  /** Returns the tags that the node should have; the record has all services by then. */
+  TagPlan plan(ServiceTags present, @Nullable RecordExchange exchange) {
+    StateReport report = report();
+    Map<Registration, TagPlan.State> states = states(report);
+    List<TagPlan.Candidate> services = new ArrayList<>();
+    states.forEach(
+        (one, state) ->
+            services.add(
+                new TagPlan.Candidate(
+                    one.resolved(),
+                    tags.announcedIn(one) > 0 ? TagPlan.State.PENDING : state,
+                    !one.isWithoutToken())));
+    Set<String> out = new HashSet<>(drains.now().of(Owner.OPERATOR).entries());
+    if (report.nodeFailure(Owner.OPERATOR).isPresent()) {
+      out.add(LocalServices.ALL);
+    }
+    TagPlan next = null;
+    if (exchange != null) {
+      TagPlan planned =
+          TagPlan.of(
+              present.with(Node.RECORD, NodeRecords.ANY_HASH),
+              tags.own(),
+              services,
+              out,
+              /* hasRecord= */ true,
+              hasNewSettings,
+              exchange.olderNodesIn() == 0 ? 0 : SPARE_TAG_BYTES);
+      String hash =
+          Node.encodedSize(planned.tags().all()) > Node.MAX_TAG_BYTES
+              ? exchange.end()
+              : exchange.update(recorded(report, planned, states, exchange));
+      next = hash.isEmpty() ? null : planned.withRecord(hash);
+    }
+    if (next == null) {
+      ServiceTags found = exchange == null ? present : present.with(Node.RECORD, "");
+      next =
+          TagPlan.of(
+              found,
+              tags.own(),
+              services,
+              out,
+              /* hasRecord= */ false,
+              hasNewSettings,
+              /* spare= */ 0);
+    }
+    if (!next.problem().isEmpty() && !next.problem().equals(plan.problem())) {
+      LOG.log(Level.WARNING, next.problem());
+    }
+    plan = next;
+    hasNewSettings &= !next.tags().equals(present); // Nothing had to leave.
+    return next;
+  }
+
+  /** Returns the tags that are set now, and remembers first what will be added. */
+  ServiceTags next(ServiceTags present, @Nullable RecordExchange exchange) {
+    TagPlan next = plan(present, exchange);
+    hasNewSettings = false;
+    tags.set(next);
+    return next.tags();
+  }
+
+  /** Returns the nanoseconds until {@link #plan} may return something else without a change. */
+  long planIn() {
+    long now = nanoTime.getAsLong();
+    long next = WorkerThread.NEVER;
+    for (Registration one : registrations.counted()) {
+      long wait = tags.announcedIn(one);
+      next = Math.min(next, Math.min(one.checks.returnIn(now), wait > 0 ? wait : next));
+    }
+    return next;
+  }
+
+  /**
+   * Returns all services of this node for its record: those that the tags name, and the others.
+   *
+   * @param named the last plan of the tags, which Serf may not have yet
+   * @param states of the registered services; pending ones are not told before they have a result
+   * @param exchange knows the record before
+   */
+  private SortedMap<String, RecordedService> recorded(
+      StateReport report,
+      TagPlan named,
+      Map<Registration, TagPlan.State> states,
+      RecordExchange exchange) {
+    Map<String, ServiceRegistration> inTags = new HashMap<>();
+    List<ServiceRegistration> announced = named.tags().node().services();
+    for (ServiceRegistration one : announced) {
+      OwnTags.entries(one).forEach(entry -> inTags.putIfAbsent(entry, one));
+    }
+    Map<String, List<Registration>> registered =
+        new LinkedHashMap<>(); // Several can be at a place.
+    Set<Registration> guests = registrations.guests();
+    InetAddress address = exchange.address();
+    Predicate<Registration> isShadowed = tags.shadowed();
+    states.forEach(
+        (service, state) -> {
+          if (guests.contains(service) && service.service.port() > 0) {
+            return;
+          }
+          ServiceRegistration found = inTags.get(service.place());
+          boolean hasProduct = !service.resolved().product().isEmpty();
+          if (found != null || (hasProduct && state != TagPlan.State.PENDING)) {
+            registered
+                .computeIfAbsent(
+                    found == null ? service.place() : found.toString(), place -> new ArrayList<>())
+                .add(service);
+          }
+        });
+    SortedMap<String, RecordedService> services = new TreeMap<>();
+    Set<String> own = tags.ownOrWithdrawn();
+    own.addAll(named.own().services());
+    for (ServiceRegistration one : announced) {
+      boolean isRemoved = OwnTags.entries(one).stream().anyMatch(own::contains);
+      if (!registered.containsKey(one.toString()) && !isRemoved) {
+        services.put(one.toString(), recorded(report, one));
+      }
+    }
+    registered.forEach(
+        (place, all) -> {
+          Registration worst = all.get(0);
+          for (Registration other : all) {
+            // Of workers without a port, one that works is enough.
+            boolean counts =
+                worst.service.port() == 0 ? !isDown(states, other) : isDown(states, other);
+            worst = counts ? other : worst;
+          }
+          ServiceRegistration found = inTags.get(worst.place());
+          boolean isPending = states.get(worst) == TagPlan.State.PENDING;
+          boolean isNew = worst.checks.isUnreported() || (isPending && worst.followsEnded);
+          boolean isDown =
+              isPending ? isNew || (found != null && found.down()) : isDown(states, worst);
+          InstanceMetadata metadata =
+              all.stream()
+                  .filter(one -> !guests.contains(one) && registrations.mayDescribe(one))
+                  .map(one -> one.metadata(address))
+                  .reduce(Announcer::both)
+                  .orElse(InstanceMetadata.NONE);
+          boolean hasNotWorked = found == null || found.starting();
+          boolean isStarting = (exchange.isStarting(place) && hasNotWorked) || isNew;
+          List<Registration> listed =
+              all.stream().filter(one -> !guests.contains(one) && !isShadowed.test(one)).toList();
+          Owner owner = listed.contains(worst) ? worst.owner() : Owner.OPERATOR;
+          Listing listing =
+              new Listing(
+                  listed.stream()
+                      .filter(one -> !one.service.hasDerivedId())
+                      .map(one -> entry(report, one, /* hasLabels= */ listed.size() > 1))
+                      .toList(),
+                  isDown && drains.isInMaintenance(worst.inCatalog(), owner));
+          RecordedService service =
+              recorded(
+                  report.state(worst), isDown, isStarting, found != null, metadata.with(listing));
+          services.put(
+              place, worst.isWithoutToken() ? service.of("user " + worst.owner().user()) : service);
+        });
+    return services;
+  }
+
+  private static boolean isDown(Map<Registration, TagPlan.State> states, Registration service) {
+    TagPlan.State state = states.get(service);
+    return state == TagPlan.State.OUT || state == TagPlan.State.FAILED;
+  }
+
+  /** Returns one that only the tags name. */
+  private RecordedService recorded(StateReport report, ServiceRegistration service) {
+    boolean isDrained = drains.of(service).isPresent();
+    State state =
+        isDrained
+            ? State.DRAINED
+            : !service.down() ? State.WORKS : service.starting() ? State.STARTING : State.FAILS;
+    Listing listing = new Listing(List.of(), drains.isInMaintenance(service, Owner.OPERATOR));
+    return new RecordedService(
+        state,
+        true,
+        state.isDown() ? report.downReason(service) : "",
+        0,
+        InstanceMetadata.NONE.with(listing));
+  }
+
+  /**
+   * Returns a service with all checks that count for it, as the catalog of other nodes lists it.
+   */
+  private Listing.Entry entry(StateReport report, Registration one, boolean hasLabels) {
+    List<Listing.Check> checks = new ArrayList<>();
+    drains.nodeCheck(/* withApplications= */ one.isOpen()).ifPresent(checks::add);
+    for (Registration node : report.nodes()) {
+      if (node.owner().mayChange(one.owner())) {
+        node.checks.states().forEach(check -> checks.add(listed(check)));
+      }
+    }
+    drains.check(one).ifPresent(checks::add);
+    one.checks.states().forEach(check -> checks.add(listed(check)));
+    ServiceDetails details = one.service.details();
+    boolean mayDescribe = registrations.mayDescribe(one);
+    return new Listing.Entry(
+        one.id(),
+        details.name(),
+        Addresses.parse(details.address()) != null,
+        checks,
+        mayDescribe ? details.unused() : JsonObject.EMPTY,
+        mayDescribe && hasLabels
+            ? new ServiceMetadata(one.service.tags(), one.service.meta())
+            : ServiceMetadata.NONE);
+  }
+
+  private static Listing.Check listed(CheckState check) {
+    return check.listed(
+        SafeText.shorten(check.check().options().notes(), Listing.MAX_NOTE),
+        check.status() == HealthStatus.PASSING
+            ? ""
+            : SafeText.shorten(check.publicOutput(), Listing.MAX_NOTE));
+  }
+
+  private static RecordedService recorded(
+      ServiceState known,
+      boolean isDown,
+      boolean isStarting,
+      boolean isInTags,
+      InstanceMetadata metadata) {
+    boolean warns = !isDown && known.status() == HealthStatus.WARNING;
+    String reason =
+        isDown
+            ? StateReport.downReason(known)
+            : warns ? CheckSecrets.withoutValues(known.reason()) : "";
+    return new RecordedService(
+        warns
+            ? State.WARNS
+            : !isDown
+                ? State.WORKS
+                : known.drained() ? State.DRAINED : isStarting ? State.STARTING : State.FAILS,
+        isInTags,
+        SafeText.shorten(reason, RecordedService.MAX_REASON),
+        reason.isEmpty() ? 0 : known.since().getEpochSecond(),
+        metadata);
+  }
+
+  /** Returns what two services have at one place, as a server for TCP and UDP. */
+  static InstanceMetadata both(InstanceMetadata one, InstanceMetadata other) {
+    List<String> tags = new ArrayList<>(one.labels().tags());
+    tags.addAll(other.labels().tags());
+    Map<String, String> meta = new HashMap<>(one.labels().meta());
+    meta.putAll(other.labels().meta());
+    ServiceMetadata labels = new ServiceMetadata(tags, meta);
+    return new InstanceMetadata(
+        labels.isTooLong() ? other.labels() : labels,
+        other.taggedAddresses(),
+        other.weights(),
+        one.isWarning() || other.isWarning());
+  }
+}
