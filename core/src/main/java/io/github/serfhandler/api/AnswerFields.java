@@ -1,23 +1,20 @@
 package io.github.serfhandler.api;
 
+import io.github.serfhandler.api.AnswerWriter.ShownCheck;
 import io.github.serfhandler.api.Datacenter.CheckEntry;
 import io.github.serfhandler.api.Datacenter.NodeEntry;
 import io.github.serfhandler.api.Datacenter.ServiceEntry;
 import io.github.serfhandler.catalog.InstanceMetadata.TaggedAddress;
 import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.client.Member;
-import io.github.serfhandler.json.JsonArray;
-import io.github.serfhandler.json.JsonObject;
-import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The fields of the answers that filters can select, with the names that the answers have. */
+/**
+ * The fields of the answers that filters can select, with the names that the answers have. Those of
+ * the catalog read its entries themselves: to show each one first would take half as long again.
+ */
 final class AnswerFields {
   private static final FilterFields<TaggedAddress> TAGGED_ADDRESS =
       new FilterFields<TaggedAddress>()
@@ -102,76 +99,37 @@ final class AnswerFields {
           .map("Tags", Member::tags);
 
   /** Of {@code /v1/agent/services}. */
-  static final FilterFields<JsonObject> LOCAL_SERVICE =
-      new FilterFields<JsonObject>()
-          .text("ID", text("ID"))
-          .text("Service", text("Service"))
-          .text("Kind", text("Kind"))
-          .texts("Tags", texts("Tags"))
-          .map("Meta", map("Meta"))
-          .text("Address", text("Address"))
-          .number("Port", service -> service.required("Port").asLong())
-          .text("Datacenter", text("Datacenter"))
-          .flag("EnableTagOverride", service -> service.required("EnableTagOverride").asBoolean())
-          .objects(
-              "TaggedAddresses",
-              service ->
-                  service.member("TaggedAddresses").orElse(JsonObject.EMPTY).asObject().members(),
-              new FilterFields<JsonValue>()
-                  .text("Address", place -> place.required("Address").asText())
-                  .number("Port", place -> place.required("Port").asLong()))
-          .object(
-              "Weights",
-              service -> service.required("Weights"),
-              new FilterFields<JsonValue>()
-                  .number("Passing", weights -> weights.required("Passing").asLong())
-                  .number("Warning", weights -> weights.required("Warning").asLong()));
+  static final FilterFields<LocalAnswers.Own> LOCAL_SERVICE =
+      new FilterFields<LocalAnswers.Own>()
+          .text("ID", own -> own.service().id())
+          .text("Service", own -> own.service().name())
+          .text("Kind", own -> "")
+          .texts("Tags", own -> own.service().tags())
+          .map("Meta", own -> own.service().meta())
+          .text("Address", own -> own.service().address())
+          .number("Port", own -> own.service().port())
+          .text("Datacenter", LocalAnswers.Own::datacenter)
+          .flag("EnableTagOverride", own -> own.service().hasTagOverride())
+          .objects("TaggedAddresses", own -> own.service().taggedAddresses(), TAGGED_ADDRESS)
+          .object("Weights", own -> own.service().weights(), WEIGHTS);
 
   /** Of {@code /v1/agent/checks}. */
-  static final FilterFields<JsonObject> LOCAL_CHECK =
-      new FilterFields<JsonObject>()
-          .text("Node", text("Node"))
-          .text("CheckID", text("CheckID"))
-          .text("Name", text("Name"))
-          .text("Status", text("Status"))
-          .text("Notes", text("Notes"))
-          .text("Output", text("Output"))
-          .text("ServiceID", text("ServiceID"))
-          .text("ServiceName", text("ServiceName"))
-          .texts("ServiceTags", texts("ServiceTags"))
-          .text("Type", text("Type"));
+  static final FilterFields<ShownCheck> LOCAL_CHECK =
+      new FilterFields<ShownCheck>()
+          .text("Node", ShownCheck::node)
+          .text("CheckID", one -> one.check().id())
+          .text("Name", one -> one.check().name())
+          .text("Status", one -> one.check().status())
+          .text("Notes", one -> one.check().notes())
+          .text("Output", one -> one.check().output())
+          .text("ServiceID", ShownCheck::serviceId)
+          .text("ServiceName", ShownCheck::serviceName)
+          .texts("ServiceTags", ShownCheck::serviceTags)
+          .text("Type", one -> one.check().type());
 
   private AnswerFields() {}
 
   private static String address(@Nullable InetAddress address) {
     return address == null ? "" : Addresses.text(address);
-  }
-
-  private static Function<JsonObject, String> text(String name) {
-    return object -> object.member(name).map(JsonValue::asText).orElse("");
-  }
-
-  private static Function<JsonObject, List<String>> texts(String name) {
-    return object ->
-        object
-            .member(name)
-            .map(JsonValue::asArray)
-            .map(JsonArray::elements)
-            .orElse(List.of())
-            .stream()
-            .map(JsonValue::asText)
-            .toList();
-  }
-
-  private static Function<JsonObject, Map<String, String>> map(String name) {
-    return object -> {
-      Map<String, String> all = new TreeMap<>();
-      object
-          .member(name)
-          .ifPresent(
-              value ->
-                  value.asObject().members().forEach((key, one) -> all.put(key, one.asText())));
-      return all;
-    };
   }
 }

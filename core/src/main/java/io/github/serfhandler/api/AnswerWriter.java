@@ -10,6 +10,8 @@ import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.catalog.Listing.Check;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.net.InetAddress;
 import java.util.Collection;
@@ -21,12 +23,62 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Writes nodes, services and checks as the JSON of Consul's API. Stateless. */
+/**
+ * Writes nodes, services and checks as the JSON of Consul's API: those of the catalog, and those
+ * that {@link LocalAnswers} has of this node. Stateless.
+ */
 final class AnswerWriter {
   /** The end of a node, service or check. Clients with strict types need these members. */
   private static final String INDEXES = ",\"CreateIndex\":0,\"ModifyIndex\":0}";
 
   private static final String NO_PROXY = "{\"MeshGateway\":{},\"Expose\":{}}";
+
+  /**
+   * What an answer shows of a service. Immutable.
+   *
+   * @param address of a service of this node also a host name, or empty
+   * @param unused the members of its registration that change nothing
+   */
+  record ShownService(
+      String id,
+      String name,
+      List<String> tags,
+      String address,
+      int port,
+      Map<String, String> meta,
+      Map<String, TaggedAddress> taggedAddresses,
+      Weights weights,
+      JsonObject unused) {
+    static ShownService of(ServiceEntry entry) {
+      return new ShownService(
+          entry.id(),
+          entry.service(),
+          entry.metadata().labels().tags(),
+          Addresses.text(entry.instance().addr()),
+          entry.instance().port(),
+          entry.metadata().labels().meta(),
+          entry.taggedAddresses(),
+          entry.weights(),
+          entry.unused());
+    }
+
+    boolean hasTagOverride() {
+      return unused.member("EnableTagOverride").isPresent();
+    }
+  }
+
+  /** What an answer shows of a check; one of the node has no service. Immutable. */
+  record ShownCheck(
+      String node, Check check, String serviceId, String serviceName, List<String> serviceTags) {
+    static ShownCheck of(CheckEntry entry) {
+      return new ShownCheck(
+          entry.node().name(),
+          entry.check(),
+          entry.serviceId(),
+          entry.serviceName(),
+          entry.serviceTags());
+    }
+  }
 
   private AnswerWriter() {}
 
@@ -77,7 +129,7 @@ final class AnswerWriter {
     out.ascii(",\"Services\":");
     Map<String, ServiceEntry> byId = new LinkedHashMap<>();
     services.forEach(entry -> byId.put(entry.id(), entry));
-    object(out, byId, entry -> service(out, entry));
+    object(out, byId, entry -> service(out, ShownService.of(entry)));
     out.ascii('}');
   }
 
@@ -87,7 +139,7 @@ final class AnswerWriter {
     out.ascii("{\"Node\":");
     node(out, datacenter, node);
     out.ascii(",\"Services\":");
-    list(out, services, entry -> service(out, entry));
+    list(out, services, entry -> service(out, ShownService.of(entry)));
     out.ascii('}');
   }
 
@@ -124,15 +176,12 @@ final class AnswerWriter {
     out.ascii(",\"ServiceName\":").quoted(entry.service());
     out.ascii(",\"ServiceAddress\":\"").address(entry.instance().addr());
     out.ascii("\",\"ServicePort\":").number(entry.instance().port());
-    out.ascii(",\"ServiceTags\":");
-    texts(out, entry.metadata().labels().tags());
-    out.ascii(",\"ServiceMeta\":");
-    object(out, entry.metadata().labels().meta(), out::quoted);
-    taggedAddresses(out, ",\"ServiceTaggedAddresses\":", entry);
-    out.ascii(",\"ServiceWeights\":");
-    weights(out, entry);
+    texts(out.ascii(",\"ServiceTags\":"), entry.metadata().labels().tags());
+    object(out.ascii(",\"ServiceMeta\":"), entry.metadata().labels().meta(), out::quoted);
+    taggedAddresses(out, ",\"ServiceTaggedAddresses\":", entry.taggedAddresses());
+    weights(out.ascii(",\"ServiceWeights\":"), entry.weights());
     out.ascii(",\"ServiceKind\":\"\"");
-    unused(out, "Service", entry);
+    unused(out, "Service", entry.unused());
   }
 
   /** Writes an instance with its node and checks. */
@@ -140,33 +189,33 @@ final class AnswerWriter {
     out.ascii("{\"Node\":");
     node(out, datacenter, entry.node());
     out.ascii(",\"Service\":");
-    service(out, entry);
-    list(out.ascii(",\"Checks\":"), CheckEntry.allOf(entry), check -> check(out, check));
+    service(out, ShownService.of(entry));
+    list(
+        out.ascii(",\"Checks\":"),
+        CheckEntry.allOf(entry),
+        check -> check(out, ShownCheck.of(check)));
     out.ascii('}');
   }
 
-  private static void service(Utf8Buffer out, ServiceEntry entry) {
-    out.ascii("{\"ID\":").quoted(entry.id()).ascii(",\"Service\":").quoted(entry.service());
-    out.ascii(",\"Tags\":");
-    texts(out, entry.metadata().labels().tags());
-    out.ascii(",\"Address\":\"").address(entry.instance().addr());
-    out.ascii("\",\"Port\":").number(entry.instance().port()).ascii(",\"Meta\":");
-    object(out, entry.metadata().labels().meta(), out::quoted);
-    taggedAddresses(out, ",\"TaggedAddresses\":", entry);
-    out.ascii(",\"Weights\":");
-    weights(out, entry);
-    unused(out, "", entry);
+  /** Writes a service. */
+  static void service(Utf8Buffer out, ShownService service) {
+    out.ascii("{\"ID\":").quoted(service.id()).ascii(",\"Service\":").quoted(service.name());
+    texts(out.ascii(",\"Tags\":"), service.tags());
+    out.ascii(",\"Address\":").quoted(service.address()).ascii(",\"Port\":").number(service.port());
+    object(out.ascii(",\"Meta\":"), service.meta(), out::quoted);
+    taggedAddresses(out, ",\"TaggedAddresses\":", service.taggedAddresses());
+    weights(out.ascii(",\"Weights\":"), service.weights());
+    unused(out, "", service.unused());
   }
 
   /** Ends a service with the members that change nothing. */
-  private static void unused(Utf8Buffer out, String prefix, ServiceEntry entry) {
+  private static void unused(Utf8Buffer out, String prefix, JsonObject unused) {
     out.ascii(",\"").ascii(prefix).ascii("Proxy\":").ascii(NO_PROXY);
     out.ascii(",\"").ascii(prefix).ascii("Connect\":{}");
-    if (!entry.hasTagOverride()) {
+    if (unused.member("EnableTagOverride").isEmpty()) {
       out.ascii(",\"").ascii(prefix).ascii("EnableTagOverride\":false");
     }
-    entry
-        .unused()
+    unused
         .members()
         .forEach(
             (name, value) ->
@@ -177,15 +226,14 @@ final class AnswerWriter {
     out.ascii(INDEXES);
   }
 
-  private static void weights(Utf8Buffer out, ServiceEntry entry) {
-    Weights weights = entry.weights();
+  private static void weights(Utf8Buffer out, Weights weights) {
     out.ascii("{\"Passing\":").number(weights.passing());
     out.ascii(",\"Warning\":").number(weights.warning()).ascii('}');
   }
 
   /** Writes the other places where an instance can be reached, if it has some. */
-  private static void taggedAddresses(Utf8Buffer out, String name, ServiceEntry entry) {
-    Map<String, TaggedAddress> places = entry.taggedAddresses();
+  private static void taggedAddresses(
+      Utf8Buffer out, String name, Map<String, TaggedAddress> places) {
     if (!places.isEmpty()) {
       object(
           out.ascii(name),
@@ -198,9 +246,9 @@ final class AnswerWriter {
   }
 
   /** Writes a check. */
-  static void check(Utf8Buffer out, CheckEntry entry) {
+  static void check(Utf8Buffer out, ShownCheck entry) {
     Check check = entry.check();
-    out.ascii("{\"Node\":").quoted(entry.node().name()).ascii(",\"CheckID\":").quoted(check.id());
+    out.ascii("{\"Node\":").quoted(entry.node()).ascii(",\"CheckID\":").quoted(check.id());
     out.ascii(",\"Name\":").quoted(check.name()).ascii(",\"Status\":").quoted(check.status());
     out.ascii(",\"Notes\":").quoted(check.notes()).ascii(",\"Output\":").quoted(check.output());
     out.ascii(",\"ServiceID\":").quoted(entry.serviceId());

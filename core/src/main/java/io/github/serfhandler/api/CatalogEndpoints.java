@@ -108,7 +108,7 @@ final class CatalogEndpoints {
             part,
             AnswerFields.CHECK,
             elements,
-            (out, in, check) -> AnswerWriter.check(out, check)));
+            (out, in, check) -> AnswerWriter.check(out, AnswerWriter.ShownCheck.of(check))));
   }
 
   private <T> RequestHandler list(

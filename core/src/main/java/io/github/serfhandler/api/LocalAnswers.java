@@ -2,14 +2,18 @@ package io.github.serfhandler.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.api.AnswerWriter.ShownCheck;
+import io.github.serfhandler.api.AnswerWriter.ShownService;
 import io.github.serfhandler.api.Datacenter.ServiceEntry;
+import io.github.serfhandler.catalog.InstanceMetadata.TaggedAddress;
+import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.catalog.Listing.Check;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.health.CheckState;
-import io.github.serfhandler.health.HealthStatus;
 import io.github.serfhandler.health.LocalService;
 import io.github.serfhandler.health.LocalServices;
+import io.github.serfhandler.health.ServiceDetails;
 import io.github.serfhandler.health.ServiceJson;
 import io.github.serfhandler.health.ServiceState;
 import io.github.serfhandler.json.JsonArray;
@@ -17,6 +21,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Sha256;
+import io.github.serfhandler.util.Utf8Buffer;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,6 +30,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -33,6 +40,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The services of this node and their checks as Consul's agent shows them. Maintenance is a check
  * that fails. Thread-safe.
+ *
+ * <p>{@link AnswerWriter} writes them as it does for the catalog. This adds what only their own
+ * node knows, and sorts the members: the hash of a service depends on their order.
  */
 final class LocalAnswers {
   private static final int HASH_BYTES = 8;
@@ -40,6 +50,45 @@ final class LocalAnswers {
   /** From the best to the worst. */
   private static final List<String> STATES =
       List.of(Check.PASSING, Check.WARNING, Check.CRITICAL, Check.MAINTENANCE);
+
+  /** A service of this node. Immutable. */
+  record Own(ShownService service, String datacenter) {
+    JsonObject json() {
+      return written(out -> AnswerWriter.service(out, service))
+          .without("Proxy")
+          .without("Connect")
+          .without("CreateIndex")
+          .without("ModifyIndex")
+          .with("Datacenter", JsonValue.of(datacenter));
+    }
+  }
+
+  /**
+   * A check of this node. Immutable.
+   *
+   * @param definition as it was registered; null for one that stands for maintenance
+   */
+  private record OwnCheck(ShownCheck shown, @Nullable JsonObject definition) {
+    JsonObject json() {
+      JsonObject json = written(out -> AnswerWriter.check(out, shown));
+      return definition == null
+          ? json
+          : json.with("Interval", definition.required("Interval"))
+              .with("Timeout", definition.required("Timeout"))
+              .with(
+                  "Definition",
+                  definition
+                      .without("CheckID")
+                      .without("Name")
+                      .without("Notes")
+                      .without("Separate"));
+    }
+
+    String state() {
+      Check check = shown.check();
+      return check.type().equals(Check.MAINTENANCE) ? Check.MAINTENANCE : check.status();
+    }
+  }
 
   private final LocalServices services;
   private final Supplier<@Nullable Snapshot> snapshot;
@@ -88,118 +137,105 @@ final class LocalAnswers {
         .findFirst();
   }
 
-  /** Returns all services by their IDs. */
-  JsonObject services() {
+  /** Returns the services that a filter selects, by their IDs. */
+  JsonObject services(Predicate<Own> filter) {
     Map<String, JsonObject> all = new TreeMap<>();
-    services.services().forEach(state -> all.put(state.service().id(), service(state)));
+    services.services().stream()
+        .map(this::service)
+        .filter(filter)
+        .forEach(one -> all.put(one.service().id(), one.json()));
     return JsonObject.of(all);
   }
 
   /** Returns a service with a hash that changes when its registration does. */
   JsonObject serviceWithHash(ServiceState state) {
-    JsonObject service = service(state);
+    JsonObject service = service(state).json();
     String hash =
         HexFormat.of().formatHex(Sha256.of(service.compact().getBytes(UTF_8)), 0, HASH_BYTES);
     return service.with("ContentHash", JsonValue.of(hash));
   }
 
-  private JsonObject service(ServiceState state) {
-    JsonObject registered = ServiceJson.service(state.service());
+  private static JsonObject written(Consumer<Utf8Buffer> writer) {
+    return JsonValue.parse(AnswerWriter.bytes(writer)).asObject().sorted();
+  }
+
+  private Own service(ServiceState state) {
+    LocalService service = state.service();
+    ServiceDetails details = service.details();
+    Map<String, TaggedAddress> tagged = new TreeMap<>(details.taggedAddresses());
+    InetAddress literal = Addresses.parse(details.address());
+    if (literal != null) {
+      TaggedAddress own = new TaggedAddress(details.address(), service.port());
+      Datacenter.networks(literal).forEach(network -> tagged.putIfAbsent(network, own));
+    }
     Snapshot newest = snapshot.get();
     String first = newest == null ? "" : newest.defaultProduct().orElse("");
-    String product = state.service().product();
-    Map<String, JsonValue> json = new TreeMap<>();
-    json.put("Weights", JsonObject.builder().put("Passing", 1).put("Warning", 1).build());
-    json.put("EnableTagOverride", JsonValue.of(false));
-    json.putAll(registered.without("Name").members());
-    json.put("Service", JsonValue.of(state.service().registeredName()));
-    String address = state.service().details().address();
-    InetAddress literal = Addresses.parse(address);
-    if (literal != null) {
-      JsonValue place =
-          JsonObject.builder().put("Address", address).put("Port", state.service().port()).build();
-      Map<String, JsonValue> tagged = new TreeMap<>();
-      Datacenter.networks(literal).forEach(network -> tagged.put(network, place));
-      registered
-          .member("TaggedAddresses")
-          .ifPresent(sent -> tagged.putAll(sent.asObject().members()));
-      json.put("TaggedAddresses", JsonObject.of(tagged));
-    }
-    json.put("Datacenter", JsonValue.of(product.isEmpty() ? first : product));
-    return JsonObject.of(json);
+    return new Own(
+        new ShownService(
+            service.id(),
+            service.registeredName(),
+            service.tags(),
+            service.registeredAddress(),
+            service.port(),
+            service.meta(),
+            tagged,
+            details.weights().equals(Weights.NONE) ? new Weights(1, 1) : details.weights(),
+            details.unused()),
+        service.product().isEmpty() ? first : service.product());
   }
 
   /**
-   * Returns all checks by their IDs.
+   * Returns the checks that a filter selects, by their IDs. Of two with the same ID, the newer one
+   * counts.
    *
    * @param hasSecrets whether the client may see what the checks send
    */
-  JsonObject checks(boolean hasSecrets) {
-    Map<String, JsonObject> all = new TreeMap<>();
+  JsonObject checks(Predicate<ShownCheck> filter, boolean hasSecrets) {
     Map<String, List<CheckState>> byService = byService();
-    List<JsonObject> found = new ArrayList<>(nodeChecks(hasSecrets));
+    List<OwnCheck> found = nodeChecks(hasSecrets);
     services.services().forEach(state -> found.addAll(checks(state, byService, hasSecrets)));
-    found.forEach(check -> all.put(check.required("CheckID").asText(), check));
+    Map<String, JsonObject> all = new TreeMap<>();
+    for (OwnCheck one : found) {
+      all.compute(
+          one.shown().check().id(), (id, old) -> filter.test(one.shown()) ? one.json() : null);
+    }
     return JsonObject.of(all);
   }
 
-  private List<JsonObject> nodeChecks(boolean hasSecrets) {
-    List<JsonObject> all = new ArrayList<>();
+  private List<OwnCheck> nodeChecks(boolean hasSecrets) {
+    List<OwnCheck> all = new ArrayList<>();
     services.nodeChecks().forEach(check -> all.add(check(check, null, hasSecrets)));
-    services.nodeMaintenance().ifPresent(check -> all.add(check(check, null)));
+    services.nodeMaintenance().ifPresent(check -> all.add(new OwnCheck(shown(check, null), null)));
     return all;
   }
 
   /** Returns the checks of a service, with the one that Consul's maintenance mode adds. */
-  private List<JsonObject> checks(
+  private List<OwnCheck> checks(
       ServiceState state, Map<String, List<CheckState>> byService, boolean hasSecrets) {
     LocalService service = state.service();
-    List<JsonObject> all = new ArrayList<>();
+    List<OwnCheck> all = new ArrayList<>();
     for (CheckState check : byService.getOrDefault(service.id(), List.of())) {
       all.add(check(check, service, hasSecrets));
     }
-    services.maintenance(service).ifPresent(check -> all.add(check(check, service)));
+    services
+        .maintenance(service)
+        .ifPresent(check -> all.add(new OwnCheck(shown(check, service), null)));
     return all;
   }
 
-  private JsonObject check(CheckState state, @Nullable LocalService service, boolean hasSecrets) {
-    JsonObject definition = ServiceJson.check(state.check(), hasSecrets);
-    HealthStatus status =
-        state.status() == HealthStatus.PENDING ? HealthStatus.CRITICAL : state.status();
-    return check(
-            new Check(
-                state.check().id(),
-                state.check().name(),
-                state.check().kind().type(),
-                status.word(),
-                state.check().options().notes(),
-                hasSecrets ? state.output() : state.publicOutput(),
-                service == null),
-            service)
-        .with("Interval", definition.required("Interval"))
-        .with("Timeout", definition.required("Timeout"))
-        .with(
-            "Definition",
-            definition.without("CheckID").without("Name").without("Notes").without("Separate"));
+  private OwnCheck check(CheckState state, @Nullable LocalService service, boolean hasSecrets) {
+    String output = hasSecrets ? state.output() : state.publicOutput();
+    return new OwnCheck(
+        shown(state.listed(state.check().options().notes(), output), service),
+        ServiceJson.check(state.check(), hasSecrets));
   }
 
-  private JsonObject check(Check check, @Nullable LocalService service) {
+  private ShownCheck shown(Check check, @Nullable LocalService service) {
     Snapshot newest = snapshot.get();
-    return JsonObject.builder()
-        .put("Node", newest == null ? "" : newest.self())
-        .put("CheckID", check.id())
-        .put("Name", check.name())
-        .put("Status", check.status())
-        .put("Notes", check.notes())
-        .put("Output", check.output())
-        .put("Type", check.type())
-        .put("Definition", JsonObject.EMPTY)
-        .put("CreateIndex", 0)
-        .put("ModifyIndex", 0)
-        .put("ServiceID", service == null ? "" : service.id())
-        .put("ServiceName", service == null ? "" : service.registeredName())
-        .put("ServiceTags", JsonArray.ofTexts(service == null ? List.of() : service.tags()))
-        .build();
+    String node = newest == null ? "" : newest.self();
+    return service == null
+        ? new ShownCheck(node, check, "", "", List.of())
+        : new ShownCheck(node, check, service.id(), service.registeredName(), service.tags());
   }
 
   private Map<String, List<CheckState>> byService() {
@@ -214,20 +250,12 @@ final class LocalAnswers {
 
   private JsonObject health(
       ServiceState state, Map<String, List<CheckState>> byService, boolean hasSecrets) {
-    List<JsonObject> checks = new ArrayList<>(nodeChecks(hasSecrets));
+    List<OwnCheck> checks = nodeChecks(hasSecrets);
     checks.addAll(checks(state, byService, hasSecrets));
     return JsonObject.builder()
-        .put(
-            "AggregatedStatus",
-            worst(
-                checks.stream()
-                    .map(
-                        check ->
-                            check.required("Type").asText().equals(Check.MAINTENANCE)
-                                ? Check.MAINTENANCE
-                                : check.required("Status").asText())))
-        .put("Service", service(state))
-        .put("Checks", JsonArray.of(checks))
+        .put("AggregatedStatus", worst(checks.stream().map(OwnCheck::state)))
+        .put("Service", service(state).json())
+        .put("Checks", JsonArray.of(checks.stream().map(OwnCheck::json).toList()))
         .build();
   }
 

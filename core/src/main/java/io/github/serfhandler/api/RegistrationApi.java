@@ -30,12 +30,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -104,16 +102,14 @@ public final class RegistrationApi implements AutoCloseable {
     server.route(
         "GET",
         "/v1/agent/services",
-        request -> json(filtered(request, AnswerFields.LOCAL_SERVICE, answers.services())));
+        request -> json(answers.services(Filter.of(request, AnswerFields.LOCAL_SERVICE))));
     server.route(
         "GET",
         "/v1/agent/checks",
         request ->
             json(
-                filtered(
-                    request,
-                    AnswerFields.LOCAL_CHECK,
-                    answers.checks(request.sender().allowed()))));
+                answers.checks(
+                    Filter.of(request, AnswerFields.LOCAL_CHECK), request.sender().allowed())));
     server.route("GET", "/v1/agent/service/", checked(this::service));
     server.route("GET", "/v1/agent/health/service/id/", this::healthOfId);
     server.route("GET", "/v1/agent/health/service/name/", this::healthOfName);
@@ -481,15 +477,6 @@ public final class RegistrationApi implements AutoCloseable {
     return request.parameter("format").orElse("").equals("text")
         ? new ServerResponse(status, "text/plain", Map.of(), word.getBytes(UTF_8)).now()
         : new ServerResponse(status, JSON, Map.of(), all.compact().getBytes(UTF_8)).now();
-  }
-
-  /** Returns the members that the parameter {@code filter} selects. */
-  private static JsonObject filtered(
-      ServerRequest request, FilterFields<JsonObject> fields, JsonObject all) {
-    Predicate<JsonObject> filter = Filter.of(request, fields);
-    Map<String, JsonValue> found = new TreeMap<>(all.members());
-    found.values().removeIf(one -> !filter.test(one.asObject()));
-    return JsonObject.of(found);
   }
 
   private static CompletionStage<ServerResponse> json(JsonValue value) {

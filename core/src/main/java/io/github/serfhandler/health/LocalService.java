@@ -251,6 +251,11 @@ public record LocalService(
     return details.name().isEmpty() ? name : details.name();
   }
 
+  /** Returns its address as its application has sent it, maybe a host name; empty for none. */
+  public String registeredAddress() {
+    return details.address().isEmpty() && addr != null ? Addresses.text(addr) : details.address();
+  }
+
   /** Returns whether the settings describe it, so that nobody has chosen its ID. */
   boolean hasDerivedId() {
     return configured && !id.equals(name) && id.equals(toString());

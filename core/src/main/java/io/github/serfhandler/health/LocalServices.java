@@ -463,12 +463,6 @@ public final class LocalServices {
     changed();
   }
 
-  /** Returns whether a service was registered without a token. */
-  public synchronized boolean isWithoutToken(LocalService service) {
-    Registration found = registrations.find(service.id());
-    return found != null && found.isWithoutToken();
-  }
-
   /**
    * Returns whether somebody may change all services that an entry is about.
    *

@@ -3,20 +3,19 @@ package io.github.serfhandler.health;
 import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
-import io.github.serfhandler.util.Addresses;
 import java.util.List;
 
 /**
- * Services and checks as clients of Consul write them, so that they can compare what comes back
- * with what they have sent. {@link RegistrationBody} reads the same. Stateless.
+ * Writes a registration, which {@link RegistrationBody} reads: for the file, and as the {@code
+ * Definition} of a check. Consul's answers have other members; package {@code api} writes those.
+ * Stateless.
  */
 public final class ServiceJson {
   private ServiceJson() {}
 
   /** Returns a service without its checks. */
-  public static JsonObject service(LocalService service) {
+  static JsonObject service(LocalService service) {
     ServiceDetails details = service.details();
-    String own = service.addr() == null ? "" : Addresses.text(service.addr());
     JsonObject.Builder meta = JsonObject.builder();
     service.meta().forEach(meta::put);
     JsonObject.Builder json =
@@ -24,7 +23,7 @@ public final class ServiceJson {
             .put("ID", service.id())
             .put("Name", service.registeredName())
             .put("Port", service.port())
-            .put("Address", details.address().isEmpty() ? own : details.address())
+            .put("Address", service.registeredAddress())
             .put("Tags", JsonArray.ofTexts(service.tags()))
             .put("Meta", meta.build());
     if (!details.weights().equals(Weights.NONE)) {
