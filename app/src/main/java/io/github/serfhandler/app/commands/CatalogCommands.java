@@ -21,7 +21,6 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.discovery.GuardStateFile;
 import io.github.serfhandler.fleet.InUse;
-import io.github.serfhandler.fleet.ReasonQueries;
 import io.github.serfhandler.health.DownReasons;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
@@ -115,7 +114,7 @@ final class CatalogCommands {
                   invocation.note("no node announces " + SafeText.quote(wanted) + hint);
                 }
               });
-      table(rows, catalog, reasons(rows, client), isJson).print(invocation);
+      table(rows, catalog, reasons(rows, client, invocation.settings()), isJson).print(invocation);
       if (!isJson && !isView) {
         invocation.out().flush();
         counts(rows, catalog).forEach(invocation::note); // Scripts read the table.
@@ -191,14 +190,14 @@ final class CatalogCommands {
   }
 
   /** Asks the nodes of the services that are down why they are. */
-  private static DownReasons reasons(List<Row> rows, SerfClient client) {
+  private static DownReasons reasons(List<Row> rows, SerfClient client, Settings settings) {
     Set<String> nodes = new HashSet<>();
     for (Row row : rows) {
       if (row.status().equals(DOWN)) {
         nodes.add(row.instance().node());
       }
     }
-    return ReasonQueries.ask(client, nodes);
+    return ClusterReport.reasons(settings, client, nodes);
   }
 
   /**

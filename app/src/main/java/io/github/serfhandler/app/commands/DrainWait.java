@@ -300,6 +300,38 @@ final class DrainWait {
     UseQuery query = new UseQuery(fleet.self(), names, inUse);
     SortedSet<String> expected = fleet.alive();
     expected.removeIf(node -> answers.containsKey(node) && reasonOf(node).isEmpty());
+    ask(fleet, query, expected);
+    // Nodes of other products may run no serf-handler, or another program that answers.
+    SortedSet<String> users = fleet.matching(ServiceTags.PRODUCTS, EVERY_PRODUCT);
+    services.forEach(one -> users.addAll(fleet.of(one.product())));
+    if (!hasAgent) {
+      users.remove(fleet.self());
+    }
+    users.removeIf(node -> !expected.contains(node) || answers.containsKey(node));
+    SortedMap<String, String> silence = fleet.explainMissingAnswers(users);
+    users.removeIf(node -> !ProductNodes.OLDER.equals(silence.get(node)));
+    if (!users.isEmpty()) { // They have answered another question, so they may only have been busy.
+      ask(fleet, query, users);
+      silence.keySet().removeAll(answers.keySet());
+    }
+    for (String node : expected) {
+      reasonOf(node).ifPresent(reason -> open.put(node, reason));
+      answers.putIfAbsent(node, "");
+    }
+    if (!silence.isEmpty()) {
+      invocation.warn(
+          NodeReasons.text(silence)
+              + (inUse
+                  ? "; not waiting for it"
+                  : "; what still uses the service there fails when the service stops")
+              + (silence.containsValue(ProductNodes.NO_AGENT)
+                  ? ". If serf-handler should run there, start it"
+                  : ""));
+    }
+    return open;
+  }
+
+  private void ask(ProductNodes fleet, UseQuery query, Set<String> expected) {
     fleet
         .query(
             QueryRequest.builder(UseQuery.NAME).payload(Payload.of(query.payload())),
@@ -314,31 +346,6 @@ final class DrainWait {
                 answers.put(node, text);
               }
             });
-    // Nodes of other products may run no serf-handler, or another program that answers.
-    SortedSet<String> users = fleet.matching(ServiceTags.PRODUCTS, EVERY_PRODUCT);
-    services.forEach(one -> users.addAll(fleet.of(one.product())));
-    if (!hasAgent) {
-      users.remove(fleet.self());
-    }
-    List<String> ignored = new ArrayList<>();
-    for (String node : expected) {
-      reasonOf(node).ifPresent(reason -> open.put(node, reason));
-      if (answers.putIfAbsent(node, "") == null && users.contains(node)) {
-        ignored.add(node);
-      }
-    }
-    if (!ignored.isEmpty()) {
-      SortedMap<String, String> silence = fleet.explainMissingAnswers(ignored);
-      invocation.warn(
-          NodeReasons.text(silence)
-              + (inUse
-                  ? "; not waiting for it"
-                  : "; what still uses the service there fails when the service stops")
-              + (silence.containsValue(ProductNodes.NO_AGENT)
-                  ? ". If serf-handler should run there, start it"
-                  : ""));
-    }
-    return open;
   }
 
   /** Returns why a node has not followed yet; empty if nobody waits for it. */

@@ -28,7 +28,6 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.fleet.InUse;
 import io.github.serfhandler.fleet.KnownNodes;
-import io.github.serfhandler.fleet.ReasonQueries;
 import io.github.serfhandler.fleet.ServiceUse;
 import io.github.serfhandler.health.DownReasons;
 import io.github.serfhandler.health.ServiceTags;
@@ -166,7 +165,7 @@ final class WhyCommand {
           new WhyMissing(
                   snapshot,
                   ClusterReport.knownNodes(settings),
-                  nodes -> ReasonQueries.ask(client, nodes),
+                  nodes -> ClusterReport.reasons(settings, client, nodes),
                   agent::reason)
               .explain(wanted, node));
     }
@@ -187,7 +186,7 @@ final class WhyCommand {
             .filter(one -> one.service.down() || known.hasHandler(one.node.name()))
             .map(one -> one.node.name())
             .collect(Collectors.toSet());
-    DownReasons reasons = ReasonQueries.ask(client, asked);
+    DownReasons reasons = ClusterReport.reasons(settings, client, asked);
     Set<String> silent = new HashSet<>(asked);
     silent.removeIf(name -> reasons.byNode().containsKey(name) || !known.hasHandler(name));
     Path confDir = settings.value(SettingsTable.CONF_DIR);

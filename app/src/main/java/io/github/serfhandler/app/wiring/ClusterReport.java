@@ -37,6 +37,7 @@ import java.time.Clock;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -176,6 +177,21 @@ public record ClusterReport(
     Duration timeout = Duration.ofSeconds(String.valueOf(nodes.size()).length());
     return FleetUses.ask(
         new FleetQuery(client, nodes), nodes, UsesQuery.about(services).request().timeout(timeout));
+  }
+
+  /**
+   * Asks nodes why services are out of service there. Somebody may have set the tag {@code down} on
+   * a node that has only Serf.
+   */
+  public static DownReasons reasons(
+      Settings settings, SerfClient client, Collection<String> nodes) {
+    if (nodes.isEmpty()) {
+      return DownReasons.NONE;
+    }
+    String self = client.stats().agentName();
+    Catalog members = Catalog.of(client.members());
+    return ReasonQueries.ask(
+        client, nodes, SerfOnlyNodes.find(client, self, members, knownNodes(settings)));
   }
 
   /** Returns the nodes that the resident agent of this node knows; none if it has saved none. */

@@ -357,6 +357,36 @@ class LocalServiceCommandsTest {
     }
   }
 
+  /** Else a busy load balancer counts as an older version, and the service stops while in use. */
+  @Test
+  void drainAsksASilentUserAgainOnceItAnswersSomethingElse() {
+    agent.members(
+        FakeMember.named("fake").withTag("svc", "shop/web:80"),
+        FakeMember.named("lb1").withTag("products", "shop"));
+    agent.on(
+        "query",
+        exchange -> {
+          exchange.reply();
+          if ("config_status".equals(exchange.request().field("Name"))) {
+            exchange.reply(Records.response("lb1", "{\"products\":[]}".getBytes(UTF_8)));
+          } else if (agent.requests("query").stream()
+              .anyMatch(query -> "config_status".equals(query.field("Name")))) {
+            exchange.reply(Records.response("lb1", "not yet: HAProxy uses it".getBytes(UTF_8)));
+          }
+          exchange.reply(Records.done());
+        });
+    Run drain =
+        Run.of(
+            "drain",
+            "shop/web",
+            "--wait",
+            "--timeout=1s",
+            "--conf-dir=" + conf,
+            "--rpc-addr=" + agent.rpcAddr());
+    assertThat(drain.status()).as(drain.toString()).isEqualTo(1);
+    assertThat(drain.err()).contains("lb1: HAProxy uses it").doesNotContain("older versions");
+  }
+
   @Test
   void undrainFailsIfNoneOfItsUsersReachesTheService() {
     agent.members(

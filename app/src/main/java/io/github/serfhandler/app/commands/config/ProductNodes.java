@@ -62,6 +62,9 @@ public final class ProductNodes {
   /** Why an alive node answers nothing. */
   public static final String NO_AGENT = "no serf-handler answers there";
 
+  /** Why a node that answers about its configuration does not answer another question. */
+  public static final String OLDER = "its serf-handler does not answer this, as older versions do";
+
   /** Why nobody has to wait for a node, see {@link #runsNone}. */
   static final String NEVER_RAN = "serf-handler has never run there";
 
@@ -375,8 +378,7 @@ public final class ProductNodes {
     if (!alive.isEmpty()) {
       Answers answers = ask("", alive, false, Duration.ZERO);
       alive.removeAll(answers.silent());
-      alive.forEach(
-          node -> reasons.put(node, "its serf-handler does not answer this, as older versions do"));
+      alive.forEach(node -> reasons.put(node, OLDER));
     }
     return reasons;
   }
