@@ -118,6 +118,7 @@ public record GroupStatus(
           .put("path", path.toAbsolutePath().toString())
           .put("state", state.name().toLowerCase(Locale.ROOT))
           .put("reason", reason)
+          .put("cause", cause)
           .build();
     }
   }
@@ -192,6 +193,7 @@ public record GroupStatus(
               .put("reloadOwed", group.reloadPending) // The name in the first format.
               .put("lastReload", group.lastReload)
               .put("problem", group.problem)
+              .put("cause", group.cause)
               .put("updates", group.counters.updates)
               .put("checksFailed", group.counters.checksFailed)
               .put("reloads", group.counters.reloads)

@@ -4,7 +4,6 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
-import io.github.serfhandler.exec.Cause;
 import io.github.serfhandler.files.FilePreview;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
@@ -27,7 +26,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -54,9 +52,6 @@ record WhyFile(
     boolean isCertain,
     String problem,
     Optional<Map<Instance, Problem>> unused) {
-  /** A failure of a program, and what it printed. */
-  private static final Pattern PRINTED = Pattern.compile("(.*? status -?[0-9]+: )(.*)");
-
   private static final Pattern PLACE =
       Pattern.compile("(?:[0-9]+(?:\\.[0-9]+){3}|\\[[0-9a-f:.]+]):[0-9]+");
 
@@ -138,13 +133,12 @@ record WhyFile(
       Optional<JsonValue> status = agent.read(ManagedFiles.STATUS_FILE);
       for (JsonValue group :
           status.flatMap(json -> json.member("groups")).orElse(JsonArray.EMPTY).asArray()) {
-        String program = group.required("problem").asText();
+        String program = cause(group, "problem");
         for (JsonValue file : group.required("files").asArray()) {
-          String reason = file.required("reason").asText();
-          String text = reason.isEmpty() ? program : reason;
+          String own = cause(file, "reason");
+          String text = own.isEmpty() ? program : own;
           if (!text.isEmpty()) {
-            boolean isRejected = file.required("state").asText().equals("rejected");
-            problems.put(file.required("path").asText(), cause(text, isRejected));
+            problems.put(file.required("path").asText(), text);
           }
         }
       }
@@ -154,18 +148,9 @@ record WhyFile(
     return problems;
   }
 
-  /**
-   * Returns why a file or its program is not up to date, with one line of what a program printed.
-   *
-   * @param problem the text of the resident agent, with all lines
-   */
-  private static String cause(String problem, boolean isRejected) {
-    Matcher printed = PRINTED.matcher(problem);
-    if (!printed.matches()) {
-      return problem;
-    }
-    String cause = Cause.of(List.of(printed.group(2).split(" \\| ", -1)));
-    return (isRejected ? "its check rejects the new one: " : printed.group(1)) + cause;
+  /** Returns the cause in one line; an earlier version has only written the whole text. */
+  private static String cause(JsonValue state, String whole) {
+    return state.member("cause").orElseGet(() -> state.required(whole)).asText();
   }
 
   private static byte[] render(FileSpec spec, Snapshot snapshot, FileStore store) {
