@@ -150,6 +150,7 @@ final class FileGroups {
   }
 
   /** Waits for a step after those that were seen; returns false if the end has passed already. */
+  @SuppressWarnings("WaitNotInLoop") // The callers have the loop.
   private synchronized boolean awaitStep(long seen, long end) throws InterruptedException {
     long left = end - System.nanoTime();
     if (left > 0 && steps.get() == seen) {

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.DateTimeException;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +76,7 @@ public final class OwnFile {
   /** Writes a status, to which it adds the id of this process. Does not wait for the disk. */
   public void writeStatus(JsonObject.Builder status) {
     JsonObject now = status.build();
-    if (now.equals(lastStatus) && !isFailing && file.toFile().exists()) {
+    if (Objects.equals(now, lastStatus) && !isFailing && file.toFile().exists()) {
       return; // An idle agent comes here every second.
     }
     lastStatus = now;
