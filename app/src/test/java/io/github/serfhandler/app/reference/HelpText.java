@@ -65,7 +65,7 @@ final class HelpText {
     commands.put("help COMMAND", "shows the options of a command, with examples");
     commands.put("--version", "shows the version");
     return """
-    serf-handler runs beside a Serf agent. It turns the tags of the nodes into files for
+    serf-handler runs beside a Serf agent. It turns the services of the nodes into files for
     applications and load balancers, runs handlers for events, and brings configuration
     to all nodes.
 
