@@ -6,6 +6,7 @@ import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.files.GroupStatus.Counters;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.util.HeapTrimmer;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.SharedThreads;
 import io.github.serfhandler.util.WorkerThread;
@@ -64,6 +65,9 @@ public final class ManagedFiles implements AutoCloseable {
 
   @GuardedBy("this")
   private long writtenAt = System.nanoTime() - MIN_STATUS_NANOS;
+
+  @GuardedBy("this")
+  private final HeapTrimmer heap = new HeapTrimmer();
 
   /** Creates the groups, without their threads. */
   ManagedFiles(
@@ -256,14 +260,21 @@ public final class ManagedFiles implements AutoCloseable {
     groups().stream().filter(group -> group.shows(key)).forEach(FileGroup::lookAgain);
   }
 
-  /** Writes the state of the files to the status file, at most once a second. */
+  /**
+   * Writes the state of the files to the status file, and gives back the memory that making them
+   * has needed. At most once a second.
+   */
   public synchronized void writeStatus() {
-    groups().forEach(FileGroup::reportHanging);
     long now = System.nanoTime();
+    if (!closed && now - writtenAt < MIN_STATUS_NANOS) {
+      return;
+    }
+    writtenAt = now;
+    groups().forEach(FileGroup::reportHanging);
     List<GroupStatus> status = status();
-    if (!status.isEmpty() && (closed || now - writtenAt >= MIN_STATUS_NANOS)) {
-      writtenAt = now;
+    if (!status.isEmpty()) {
       statusFile.writeStatus(GroupStatus.json(status));
+      heap.trim();
     }
   }
 
