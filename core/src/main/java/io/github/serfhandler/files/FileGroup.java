@@ -62,7 +62,7 @@ final class FileGroup {
       boolean once,
       BlockingQueue<Utf8Buffer> buffers,
       FileGroups groups) {
-    /** Returns space for two files at a time. */
+    /** Returns space for two large files at a time. */
     static BlockingQueue<Utf8Buffer> twoBuffers() {
       return new ArrayBlockingQueue<>(2, false, List.of(new Utf8Buffer(), new Utf8Buffer()));
     }
@@ -213,7 +213,9 @@ final class FileGroup {
     if (snapshot == null || !updates.poll(begin)) {
       return false;
     }
-    Utf8Buffer spare = context.buffers.poll(BUFFER_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+    boolean borrows = !files.stream().allMatch(GroupFile::isSmall); // Then it may have to wait.
+    Utf8Buffer spare =
+        borrows ? context.buffers.poll(BUFFER_WAIT.toMillis(), TimeUnit.MILLISECONDS) : null;
     Utf8Buffer buffer = spare == null ? new Utf8Buffer() : spare; // The others may be hanging.
     // Those that failed come last, since they may be slow.
     List<GroupFile> order = new ArrayList<>(files);
@@ -221,7 +223,7 @@ final class FileGroup {
     for (GroupFile file : order) {
       file.make(snapshot, buffer);
     }
-    boolean unused = context.buffers.offer(buffer);
+    boolean unused = borrows && context.buffers.offer(buffer);
     isSlow = context.now() - begin > PATIENCE.toNanos();
     if (files.stream().anyMatch(GroupFile::isStuck)) {
       updates.failed(context.now());

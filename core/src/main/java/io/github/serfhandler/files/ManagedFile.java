@@ -23,6 +23,7 @@ public class ManagedFile {
   /** Maximum size of a file that contains a block of ours, in bytes. */
   public static final int MAX_BYTES_AROUND_BLOCK = 16 * 1024 * 1024;
 
+  private static final int SMALL_BYTES = 16 * 1024;
   private static final int MAX_MEMORY = 16 * 1024 * 1024;
   private static final byte[] EMPTY = {};
 
@@ -61,6 +62,11 @@ public class ManagedFile {
   final @Nullable FileFingerprint edited() {
     FileFingerprint now = FileFingerprint.of(spec.path());
     return known == null || known.equals(now) ? null : now;
+  }
+
+  /** Returns whether the file was so small at the last attempt that a new buffer is cheap. */
+  final boolean isSmall() {
+    return known != null && known.size() <= SMALL_BYTES;
   }
 
   /** Returns whether what the file is made of has changed since the last attempt. */
