@@ -176,9 +176,15 @@ public final class RolloutQueue implements AutoCloseable {
 
   /** Returns what is left of the next half; without one, all updates that wait. */
   @GuardedBy("this")
+  @SuppressWarnings("ReferenceEquality") // What was added again waits behind the others.
   private Collection<Wanted> candidates() {
     while (!halves.isEmpty()) {
-      List<Wanted> left = halves.getFirst().stream().filter(this::isWanted).toList();
+      List<Wanted> left = new ArrayList<>();
+      for (Wanted wanted : halves.getFirst()) {
+        if (waiting.get(wanted.update.key()) == wanted) {
+          left.add(wanted);
+        }
+      }
       if (!left.isEmpty()) {
         return left;
       }

@@ -8,18 +8,24 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Publisher;
 import io.github.serfhandler.config.SigningKey;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.rollout.Rollout;
 import io.github.serfhandler.rollout.RolloutLead;
+import io.github.serfhandler.rollout.RolloutQueue;
 import io.github.serfhandler.rollout.TurnAnswer;
 import io.github.serfhandler.rollout.TurnAnswer.State;
+import io.github.serfhandler.util.WorkerThread;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -39,8 +45,8 @@ class RollingSourceTest implements RolloutLead.Host {
   private TurnAnswer answer = WORKS;
   private int queries;
 
-  /** The key whose value the other node does not accept; empty for none. */
-  private String rejected = "";
+  /** The keys whose values the other node does not accept. */
+  private Set<String> rejected = Set.of();
 
   private final Set<Version> offers = new HashSet<>();
   private @Nullable WatchingNode offering;
@@ -74,7 +80,7 @@ class RollingSourceTest implements RolloutLead.Host {
     QueryRequest request = question.build();
     queries++;
     String key = JsonValue.parse(request.payload().bytes()).asObject().required("k").asText();
-    boolean isRejected = !rejected.isEmpty() && (key.equals(rejected) || key.equals("+"));
+    boolean isRejected = !rejected.isEmpty() && (rejected.contains(key) || key.equals("+"));
     TurnAnswer rejection = new TurnAnswer(State.REJECTED, true, 0, -1, "/a: type");
     answers.accept("web2", Payload.of((isRejected ? rejection : answer).payload()));
   }
@@ -152,7 +158,7 @@ class RollingSourceTest implements RolloutLead.Host {
         store.put(key, "{\"a\":1}");
         node.receive(key, 1, "{\"a\":0}");
       }
-      rejected = "db";
+      rejected = Set.of("db");
       node.list();
       node.leadRollouts();
       assertThat(node.content("shop/db")).isEqualTo("{\"a\":0}");
@@ -161,6 +167,42 @@ class RollingSourceTest implements RolloutLead.Host {
       }
       assertThat(node.warnings())
           .containsExactly("memory: shop/db is left out: web2 rejects it: /a: type");
+    }
+  }
+
+  /** If each attempt takes longer than the pause of the other key, the two would never end. */
+  @Test
+  void whatIsTriedAgainWaitsBehindTheOtherChanges() throws Exception {
+    try (WatchingNode node = node(DeletePolicy.ON)) {
+      offering = node;
+      rejected = Set.of("a", "b");
+      RolloutLead.Options options =
+          new RolloutLead.Options(
+              Rollout.SOAK, Rollout.TIMEOUT, Publisher.Limits.DEFAULT, Optional.empty());
+      RolloutQueue queue = new RolloutQueue(this, options, node.replica);
+      List<Update> ended = new ArrayList<>();
+      RolloutQueue.Owner owner =
+          new RolloutQueue.Owner() {
+            @Override
+            public void works(Update update) {
+              ended.add(update);
+            }
+
+            @Override
+            public void ended(Update update, Rollout.End how, String reason) {
+              if (!ended.isEmpty()) { // The pause of the one before is over.
+                queue.add(ended.get(ended.size() - 1), false, this);
+              }
+              ended.add(update);
+            }
+          };
+      for (String name : List.of("a", "b", "c", "d")) {
+        queue.add(Update.of(new Key("shop", name), 2, JsonObject.EMPTY), false, owner);
+      }
+      for (long wait = 0; ended.size() < 4 && wait < WorkerThread.NEVER; ) {
+        wait = queue.step();
+      }
+      assertThat(ended).extracting(one -> one.key().name()).containsExactly("a", "b", "c", "d");
     }
   }
 
