@@ -235,6 +235,22 @@ class EtcdCommandTest {
     }
   }
 
+  /** Earlier versions look like that, and would ignore a number below theirs. */
+  @Test
+  void waitsAsLongAsSerfIfAllAskedNodesSeemToHaveOnlySerf() throws IOException {
+    String known =
+        "{\"address\":\"127.0.0.1:7946\",\"listed\":true,\"since\":0,\"status\":\"alive\",\"handler\":false}";
+    Files.writeString(
+        Files.createDirectories(temp.resolve("conf/.serf-handler")).resolve("nodes.json"),
+        "{\"self\":\"node1\",\"address\":\"127.0.0.1:7946\",\"nodes\":{\"node2\":%s}}"
+            .formatted(known));
+    try (FakeFleet fleet = new FakeFleet().holds("node2", 900)) {
+      assertThat(run(v3("PUT", "/blog/db", "12", OK), fleet.option()).out())
+          .isEqualTo("propagated\n");
+      assertThat(fleet.queries("config_status").get(0).field("Timeout")).isEqualTo(0L);
+    }
+  }
+
   @Test
   void doesNotPublishUnchangedValues() {
     Update held = Update.of(new Key("shop", "db"), 1, ValueFormat.JSON.parse(OK.getBytes(UTF_8)));

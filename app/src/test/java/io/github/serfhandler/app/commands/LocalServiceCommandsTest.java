@@ -387,6 +387,42 @@ class LocalServiceCommandsTest {
     assertThat(drain.err()).contains("lb1: HAProxy uses it").doesNotContain("older versions");
   }
 
+  /** An earlier version looks like Serf alone, and may need more than a second. */
+  @Test
+  void drainWaitsForASlowUserThatSeemsToHaveOnlySerf() throws IOException {
+    String known =
+        "{\"address\":\"127.0.0.1:7946\",\"listed\":true,\"since\":0,\"status\":\"alive\",\"handler\":false}";
+    Files.writeString(
+        Files.createDirectories(conf.resolve(".serf-handler")).resolve("nodes.json"),
+        "{\"self\":\"fake\",\"address\":\"127.0.0.1:7946\",\"nodes\":{\"lb1\":%s}}"
+            .formatted(known));
+    agent.members(
+        FakeMember.named("fake").withTag("svc", "shop/web:80"),
+        FakeMember.named("lb1").withTag("products", "shop"));
+    agent.on(
+        "query",
+        exchange -> {
+          exchange.reply();
+          boolean isStatus = "config_status".equals(exchange.request().field("Name"));
+          String answer = isStatus ? "{\"products\":[]}" : "not yet: HAProxy uses it";
+          exchange.reply(Records.response("fake", "ok".getBytes(UTF_8)));
+          if (Long.valueOf(0).equals(exchange.request().field("Timeout"))) {
+            exchange.reply(Records.response("lb1", answer.getBytes(UTF_8)));
+          }
+          exchange.reply(Records.done());
+        });
+    Run drain =
+        Run.of(
+            "drain",
+            "shop/web",
+            "--wait",
+            "--timeout=1s",
+            "--conf-dir=" + conf,
+            "--rpc-addr=" + agent.rpcAddr());
+    assertThat(drain.status()).as(drain.toString()).isEqualTo(1);
+    assertThat(drain.err()).contains("lb1: HAProxy uses it");
+  }
+
   @Test
   void undrainFailsIfNoneOfItsUsersReachesTheService() {
     agent.members(

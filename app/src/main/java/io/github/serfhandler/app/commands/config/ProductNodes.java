@@ -273,8 +273,14 @@ public final class ProductNodes {
     return answers;
   }
 
-  /** Asks only these nodes for their version of a key. */
+  /**
+   * Asks only these nodes for their version of a key. If all seem to have only Serf, they get the
+   * whole time: nobody else can tell the version.
+   */
   public Answers ask(Key key, Collection<String> nodes, Duration timeout) {
+    if (serfOnly().containsAll(nodes)) {
+      expect(nodes);
+    }
     return ask(key.toString(), nodes, false, timeout);
   }
 
@@ -369,13 +375,15 @@ public final class ProductNodes {
 
   /**
    * Returns why nodes do not answer another question than that about their configuration, which all
-   * versions of serf-handler answer.
+   * versions of serf-handler answer. From now on they get the whole time: earlier versions look as
+   * if they had only Serf.
    */
   public SortedMap<String, String> explainMissingAnswers(Collection<String> nodes) {
     SortedMap<String, String> reasons = explainSilence(nodes);
     List<String> alive = new ArrayList<>(reasons.keySet());
     alive.removeIf(node -> !NO_AGENT.equals(reasons.get(node)));
     if (!alive.isEmpty()) {
+      expect(alive);
       Answers answers = ask("", alive, false, Duration.ZERO);
       alive.removeAll(answers.silent());
       alive.forEach(node -> reasons.put(node, OLDER));
