@@ -6,7 +6,6 @@ import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.files.GroupStatus.Counters;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.util.HeapTrimmer;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.SharedThreads;
 import io.github.serfhandler.util.WorkerThread;
@@ -65,9 +64,6 @@ public final class ManagedFiles implements AutoCloseable {
 
   @GuardedBy("this")
   private long writtenAt = System.nanoTime() - MIN_STATUS_NANOS;
-
-  @GuardedBy("this")
-  private final HeapTrimmer heap = new HeapTrimmer();
 
   /** Creates the groups, without their threads. */
   ManagedFiles(
@@ -274,7 +270,6 @@ public final class ManagedFiles implements AutoCloseable {
     List<GroupStatus> status = status();
     if (!status.isEmpty()) {
       statusFile.writeStatus(GroupStatus.json(status));
-      heap.trim();
     }
   }
 

@@ -60,6 +60,7 @@ import io.github.serfhandler.rule.ChangeCommands;
 import io.github.serfhandler.rule.Rule;
 import io.github.serfhandler.run.SupervisedPrograms;
 import io.github.serfhandler.ui.LocalWork;
+import io.github.serfhandler.util.HeapTrimmer;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -116,6 +117,7 @@ final class RunningWork implements AutoCloseable {
 
   private final MachineProblems machine;
   private final ProblemReport report;
+  private final HeapTrimmer heap = new HeapTrimmer();
 
   private String lastError = "";
 
@@ -558,6 +560,7 @@ final class RunningWork implements AutoCloseable {
     if (listening != null) {
       listening.writeStatus();
     }
+    heap.trim();
     return next;
   }
 
