@@ -31,6 +31,24 @@ class ManualTest {
   }
 
   @Test
+  void namesOnlyClassesThatExistInTheThreeWays() throws IOException {
+    String page = Files.readString(DOCS.resolve("architecture.md"));
+    String ways = page.substring(page.indexOf("## Three ways"), page.indexOf("## Threads"));
+    List<String> named =
+        Pattern.compile("`([A-Z]\\w+)`")
+            .matcher(ways)
+            .results()
+            .map(m -> m.group(1) + ".java")
+            .toList();
+    try (Stream<Path> core = Files.walk(Path.of("..", "core", "src", "main"));
+        Stream<Path> app = Files.walk(Path.of("src", "main"))) {
+      assertThat(named)
+          .isNotEmpty()
+          .isSubsetOf(Stream.concat(core, app).map(file -> file.getFileName().toString()).toList());
+    }
+  }
+
+  @Test
   void hasEachPageInItsIndex() throws IOException {
     List<String> links =
         pages().stream()
