@@ -9,14 +9,20 @@ package io.github.serfhandler.http;
  *     the Unix socket from a user who needs no token for that
  * @param user the name of the user, or the number of one without a name; empty if that is not
  *     known, as over TCP
+ * @param byToken whether it is trusted only because it has sent the token
  */
-public record Sender(boolean trusted, boolean allowed, String user) {
+public record Sender(boolean trusted, boolean allowed, String user, boolean byToken) {
   /** Somebody without a token. */
   public static final Sender UNKNOWN = new Sender(false, false, "");
 
+  /** Creates one that has sent no token. */
+  public Sender(boolean trusted, boolean allowed, String user) {
+    this(trusted, allowed, user, /* byToken= */ false);
+  }
+
   /** Returns the same one, who has sent the token. */
   Sender withToken() {
-    return new Sender(true, true, user);
+    return new Sender(true, true, user, /* byToken= */ true);
   }
 
   /** Requires the token for a request that changes other nodes, too. */

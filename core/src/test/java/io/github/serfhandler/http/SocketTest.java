@@ -54,7 +54,7 @@ class SocketTest {
           List.of("localhost", "run", "/run/a.sock", "%2Frun%2Fa.sock", "unix:/a.sock", "a:0")) {
         assertThat(new SocketClient(path).send("PUT", "/", "!", "Host: " + host))
             .as(host)
-            .contains("200 OK", "trusted=true, allowed=true, user=" + USER + "]!");
+            .contains("200 OK", "trusted=true, allowed=true, user=" + USER + ", byToken=false]!");
       }
       assertThat(new SocketClient(path).send("PUT", "/", "1".repeat(101)))
           .contains("413", "the body has 101 bytes; the maximum is 100");

@@ -51,7 +51,7 @@ public final class CommandRoutes {
 
   private static RequestHandler answer(LocalServices services, Function<JsonValue, String> work) {
     return request -> {
-      if (!request.sender().trusted() || request.sender().user().isEmpty()) {
+      if (!request.sender().trusted() || request.sender().byToken()) {
         throw new HttpException(403, "this is for root and the user of the service at api.socket");
       }
       try {

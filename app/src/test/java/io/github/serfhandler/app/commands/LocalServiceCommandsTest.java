@@ -2,6 +2,7 @@ package io.github.serfhandler.app.commands;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.app.wiring.CommandRoutes;
@@ -26,6 +27,7 @@ import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -212,6 +214,21 @@ class LocalServiceCommandsTest {
           .contains(" 409 ");
       assertThat(drain(server.address(), Long.MAX_VALUE)).as("with the token").contains(" 403 ");
       assertThat(services.isNodeDrained()).isFalse();
+    }
+  }
+
+  @Test
+  void theTokenDoesNotLetAnotherUserGiveCommandsAtTheSocket() throws Exception {
+    assumeTrue(Files.getAttribute(conf, "unix:uid").equals(0), "run as root");
+    Path unused = Files.setPosixFilePermissions(conf, PosixFilePermissions.fromString("rwxr-xr-x"));
+    try (HttpServer server = socket(registered(conf))) {
+      List<String> words = new ArrayList<>(List.of("setpriv", "--reuid=54321", "curl", "-si"));
+      words.addAll(List.of("--unix-socket", conf + "/api.sock", "-X", "PUT", "-d", "{}"));
+      words.add("http://localhost" + CommandRoutes.DRAIN + "?token=t");
+      Process curl = new ProcessBuilder(words).redirectErrorStream(true).start();
+      assertThat(new String(curl.getInputStream().readAllBytes(), UTF_8))
+          .contains(" 403 ", "this is for root and the user of the service");
+      assertThat(server.requests()).isEqualTo(1);
     }
   }
 
