@@ -2,6 +2,7 @@ package io.github.serfhandler.health;
 
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -30,9 +31,14 @@ public record DrainOrder(@Nullable String typed, boolean inUse, String reason, b
    * @param isNodeDrained whether nothing has changed, as one service cannot come back alone
    * @param changed the instances that were drained or brought back
    * @param downByHand the instances that stay out of use, as somebody has set the tag {@code down}
+   * @param unsaved why it is only in the memory of this process; empty if it was saved
    */
   public record Outcome(
-      String service, boolean isNodeDrained, List<String> changed, List<String> downByHand) {
+      String service,
+      boolean isNodeDrained,
+      List<String> changed,
+      List<String> downByHand,
+      String unsaved) {
     /** Returns it for the answer of the agent. */
     public JsonObject json() {
       return JsonObject.builder()
@@ -40,6 +46,7 @@ public record DrainOrder(@Nullable String typed, boolean inUse, String reason, b
           .put("isNodeDrained", isNodeDrained)
           .put("changed", JsonArray.ofTexts(changed))
           .put("downByHand", JsonArray.ofTexts(downByHand))
+          .put("unsaved", unsaved)
           .build();
     }
 
@@ -49,7 +56,8 @@ public record DrainOrder(@Nullable String typed, boolean inUse, String reason, b
           json.required("service").asText(),
           json.required("isNodeDrained").asBoolean(),
           texts(json.required("changed")),
-          texts(json.required("downByHand")));
+          texts(json.required("downByHand")),
+          json.required("unsaved").asText());
     }
 
     private static List<String> texts(JsonValue list) {
@@ -77,7 +85,6 @@ public record DrainOrder(@Nullable String typed, boolean inUse, String reason, b
    * Carries it out.
    *
    * @throws IllegalArgumentException if the node does not have the service
-   * @throws io.github.serfhandler.files.StoreException if it cannot be saved
    */
   public Outcome applyTo(LocalServices services) {
     synchronized (services) {
@@ -85,15 +92,20 @@ public record DrainOrder(@Nullable String typed, boolean inUse, String reason, b
       String service = typed == null ? LocalServices.ALL : find(typed, services);
       boolean isAll = service.equals(LocalServices.ALL);
       if (inUse && !isAll && services.isNodeDrained()) {
-        return new Outcome(service, /* isNodeDrained= */ true, List.of(), List.of());
+        return new Outcome(service, /* isNodeDrained= */ true, List.of(), List.of(), "");
       }
       Set<String> before = drained(services);
-      if (!inUse) {
-        services.drain(service, reason);
-      } else if (isAll) {
-        services.undrainAll();
-      } else {
-        services.undrain(service);
+      String unsaved = "";
+      try {
+        if (!inUse) {
+          services.drain(service, reason);
+        } else if (isAll) {
+          services.undrainAll();
+        } else {
+          services.undrain(service);
+        }
+      } catch (StoreException e) { // A node with a full disk must be able to go out of use.
+        unsaved = String.valueOf(e.getMessage());
       }
       Set<String> after = drained(services);
       Set<String> changed = inUse ? before : after;
@@ -103,7 +115,8 @@ public record DrainOrder(@Nullable String typed, boolean inUse, String reason, b
           service,
           /* isNodeDrained= */ false,
           List.copyOf(changed),
-          byHand.stream().filter(one -> isAll || ServiceTags.isMeant(one, service)).toList());
+          byHand.stream().filter(one -> isAll || ServiceTags.isMeant(one, service)).toList(),
+          unsaved);
     }
   }
 

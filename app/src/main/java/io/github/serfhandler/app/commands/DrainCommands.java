@@ -121,6 +121,12 @@ final class DrainCommands {
     } catch (IllegalArgumentException e) {
       throw new FailedException(String.valueOf(e.getMessage()));
     }
+    if (!outcome.unsaved().isEmpty()) {
+      if (saved != null) {
+        throw new FailedException(outcome.unsaved());
+      }
+      invocation.warn("this counts only until serf-handler restarts: " + outcome.unsaved());
+    }
     if (outcome.isNodeDrained()) {
       return keepDrained(outcome.service());
     }

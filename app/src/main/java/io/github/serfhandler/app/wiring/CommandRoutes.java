@@ -2,7 +2,6 @@ package io.github.serfhandler.app.wiring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.health.DrainOrder;
 import io.github.serfhandler.health.LocalServices;
 import io.github.serfhandler.http.HttpException;
@@ -65,8 +64,6 @@ public final class CommandRoutes {
         }
       } catch (IllegalArgumentException | JsonException | IOException e) {
         throw new HttpException(400, String.valueOf(e.getMessage()));
-      } catch (StoreException e) {
-        throw new HttpException(500, String.valueOf(e.getMessage()));
       }
     };
   }

@@ -247,6 +247,24 @@ class LocalServiceCommandsTest {
   }
 
   @Test
+  void drainThatCannotBeSavedCountsOnlyInARunningAgent() throws Exception {
+    LocalServices services = registered(conf);
+    try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false);
+        HttpServer server = socket(services)) {
+      assertThat(lock).isNotNull();
+      Path unused = Files.createDirectories(conf.resolve(".serf-handler/drained.json/blocked"));
+      Run told = withSocket("drain", "My App");
+      assertThat(told.status()).as(told.toString()).isZero();
+      assertThat(told.err()).contains("only until serf-handler restarts", "drained.json");
+      assertThat(services.services().get(0).drained()).isTrue();
+      assertThat(server.requests()).isEqualTo(1);
+    }
+    Run alone = withSocket("drain", "My App");
+    assertThat(alone.status()).as(alone.toString()).isEqualTo(1);
+    assertThat(alone.err()).contains("drained.json").doesNotContain(" drained\n");
+  }
+
+  @Test
   void useTheFilesIfTheSocketIsThatOfAnotherAgent(@TempDir Path other) throws Exception {
     LocalServices services = registered(other);
     try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false);
