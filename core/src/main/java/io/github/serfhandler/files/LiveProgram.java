@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  * The running program that reads a file and follows the cluster by a {@link LiveUpdate}, so that it
  * need not reload for each change. Confined to the thread of the file's group.
  *
- * <p>It is updated after its file, and goes on to follow the cluster while the file cannot. If an
- * update is not enough, or the program does not answer after a change of the file, it reloads.
+ * <p>It is updated before and after its file, and follows the cluster also while the file cannot.
+ * If an update is not enough, or the program does not answer after a change of the file, it
+ * reloads.
  */
 final class LiveProgram {
   private static final Duration MAX_RETRY = Duration.ofSeconds(30);

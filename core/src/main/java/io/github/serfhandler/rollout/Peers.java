@@ -26,9 +26,6 @@ import org.jspecify.annotations.Nullable;
 final class Peers {
   static final Comparator<Place> ORDER = Comparator.comparing(Place::position);
 
-  /** The share of the nodes that may be missing, as of a turn. */
-  private static final int SHARE = 4;
-
   /** What is known about a node. */
   static final class Peer {
     final String name;
@@ -147,7 +144,7 @@ final class Peers {
   }
 
   private boolean isTooMany(List<Peer> missing) {
-    return missing.size() > 1 && missing.size() > all.size() / SHARE;
+    return missing.size() > 1 && missing.size() > all.size() / Turns.SHARE;
   }
 
   private String describe(List<Peer> missing) {

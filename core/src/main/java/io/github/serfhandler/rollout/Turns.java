@@ -21,7 +21,8 @@ import java.util.stream.Stream;
  * down, all count.
  */
 final class Turns {
-  private static final int SHARE = 4;
+  /** One of so many may be out of use: in a turn, or because its node is missing. */
+  static final int SHARE = 4;
 
   private final Map<String, Integer> inUse;
   private final Map<String, Integer> down;
