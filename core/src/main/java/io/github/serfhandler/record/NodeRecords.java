@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
  * space in the tags. Thread-safe.
  *
  * <p>A copy counts while its node has the tag {@link Node#RECORD}, and for some seconds after it
- * has lost that one: Serf forgets tags when it reads its settings. Without a copy, the tags count.
- * Unless the copy is newer than the tags, these say which of the services that they name are there
- * and down: somebody may have changed them while serf-handler did not run there, or this node may
- * have missed the last changes.
+ * has lost that one: Serf forgets tags when it reads its settings. Not if the node was away
+ * meanwhile: it may have booted. Without a copy, the tags count. Unless the copy is newer than the
+ * tags, these say which of the services that they name are there and down: somebody may have
+ * changed them while serf-handler did not run there, or this node may have missed the last changes.
  */
 public final class NodeRecords implements UnaryOperator<Catalog> {
   /** A hash that no record has, with the length of all. */
@@ -64,7 +64,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
      */
     final Instant writtenAt;
 
-    /** Whether its node has had the tag since. */
+    /** Whether its node has had the tag, and has been alive ever since. */
     boolean isConfirmed;
 
     /** When its node has lost the tag; null while it has one. */
@@ -353,11 +353,12 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
 
   @GuardedBy("this")
   private boolean counts(Copy copy, Node node, long now) {
-    if (node.status() != MemberStatus.ALIVE && node.status() != MemberStatus.FAILED) {
+    boolean isAlive = node.status() == MemberStatus.ALIVE;
+    boolean hasTag = node.name().equals(own) || node.tags().containsKey(Node.RECORD);
+    copy.isConfirmed = isAlive && (copy.isConfirmed || hasTag);
+    if (!isAlive && node.status() != MemberStatus.FAILED) {
       return node.name().equals(own); // Its services go on while its Serf agent leaves.
     }
-    boolean hasTag = node.name().equals(own) || node.tags().containsKey(Node.RECORD);
-    copy.isConfirmed |= hasTag;
     if (hasTag) {
       copy.lostAt = null;
     } else if (copy.isConfirmed && copy.lostAt == null) {

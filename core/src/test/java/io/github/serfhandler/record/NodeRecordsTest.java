@@ -37,6 +37,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class NodeRecordsTest {
   private static final String SECRET = "secret";
@@ -190,6 +192,22 @@ class NodeRecordsTest {
   }
 
   /** It may be days old. What has no space in the tags stays until the node has answered. */
+  /** The machine has booted, and nothing has checked its services yet. */
+  @ParameterizedTest
+  @EnumSource(names = {"FAILED", "LEFT"})
+  void aNodeThatReturnsWithoutItsTagsHasNoServices(MemberStatus away) {
+    records.put(record);
+    assertThat(shown("svc", "shop/web:80", Node.RECORD, record.hash())).hasSize(3);
+    Map<String, String> tags = Map.of("svc", "shop/web:80", Node.RECORD, record.hash());
+    Catalog unused =
+        records.apply(
+            Catalog.of(
+                List.of(new Member("n1", InetAddress.getLoopbackAddress(), 7946, tags, away))));
+    assertThat(shown("products", "shop")).isEmpty();
+    assertThat(shown("svc", "shop/web:80", Node.RECORD, record.hash())).hasSize(3);
+    assertThat(shown("products", "shop")).as("after a reload of Serf").hasSize(3);
+  }
+
   @Test
   void afterAStartTheTagsKnowBetterWhatTheyName() {
     records.restore(record, Instant.now());
