@@ -227,7 +227,8 @@ final class RunningAgent {
     } catch (StoreException | JsonException e) {
       return; // The command doctor reports it.
     }
-    if (!owner.isEmpty() && !owner.equals(node)) {
+    boolean isRenamed = address.equals(settings.text(SettingsTable.RPC_ADDR));
+    if (!owner.isEmpty() && !owner.equals(node) && !isRenamed) {
       throw new FailedException(
           "%s belongs to the node %s, but %s is the node %s; use the --conf-dir of %4$s, or --rpc-addr=%s for %2$s"
               .formatted(

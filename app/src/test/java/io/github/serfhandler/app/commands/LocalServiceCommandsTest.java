@@ -306,6 +306,9 @@ class LocalServiceCommandsTest {
     assertThat(conf.resolve(".serf-handler/drained.json")).doesNotExist();
     Files.writeString(status, "{\"agentName\": \"fake\", \"agentAddr\": \"localhost:1\"}");
     assertThat(run("drain").status()).isZero();
+    String renamed = "{\"agentName\": \"before\", \"agentAddr\": \"%s\"}";
+    Files.writeString(status, renamed.formatted(agent.rpcAddr()));
+    assertThat(run("undrain").status()).isZero();
   }
 
   @Test
