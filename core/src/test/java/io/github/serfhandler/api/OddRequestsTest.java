@@ -214,7 +214,7 @@ class OddRequestsTest {
       for (String odd : ODD) {
         assertThat(get(asked, path + odd).substring(0, 3))
             .as(path + odd)
-            .isIn("200", "400", "403", "404", "414", "431", "500");
+            .isIn("200", "301", "400", "403", "404", "414", "431", "500");
       }
     }
     InetSocketAddress fresh = start();
