@@ -367,9 +367,15 @@ public final class MassLossGuard {
         }
       }
       losses.addAll(found);
-      if (!one.before().isEmpty()) {
+      if (!one.before().isEmpty() && !one.joined().isEmpty()) {
+        // An instance that has moved to another port has replaced itself, and nobody else.
+        Set<String> moved = new HashSet<>();
+        difference(one.before(), one.alive()).forEach(gone -> moved.add(gone.node()));
+        one.known().keySet().forEach(gone -> moved.add(gone.node()));
         for (Instance instance : one.joined()) {
-          joins.add(new Join(one.product(), one.service(), instance, now));
+          if (!moved.remove(instance.node())) {
+            joins.add(new Join(one.product(), one.service(), instance, now));
+          }
         }
       }
     }

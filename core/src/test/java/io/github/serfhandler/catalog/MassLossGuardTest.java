@@ -413,6 +413,29 @@ class MassLossGuardTest {
     assertThat(web()).containsExactly("x", "y", "z");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void takesANewPortOfOneNodeForNoReplacementOfAnother(boolean wasAway) {
+    set(MemberStatus.ALIVE, "a", "b", "c");
+    pass();
+    if (wasAway) {
+      set(MemberStatus.FAILED, "a", "b", "c");
+      pass();
+      set(MemberStatus.ALIVE, "c");
+      pass();
+      set(MemberStatus.ALIVE, "b");
+    }
+    members.put("a", Fixtures.member("a", addr("a"), MemberStatus.ALIVE, "svc=p/web:81"));
+    pass();
+    after(seconds(4));
+    set(MemberStatus.FAILED, "c");
+    pass();
+    after(seconds(1));
+    set(MemberStatus.FAILED, "b");
+    members.put("a", Fixtures.member("a", addr("a"), MemberStatus.FAILED, "svc=p/web:81"));
+    assertThat(web()).containsExactly("a", "b", "c");
+  }
+
   @Test
   void holdsAServiceThatHasJustGrown() {
     set(MemberStatus.ALIVE, "a");
