@@ -163,6 +163,7 @@ class KilledIT {
           started.put((long) runs, deliver(conf, runs));
         }
         Moment.within(whole.multipliedBy(started.size() + 1), random);
+        int killsBefore = kills;
         for (Map.Entry<Long, PackagedProgram> each : started.entrySet()) {
           each.getValue().process().destroyForcibly();
           int status = each.getValue().status();
@@ -170,6 +171,8 @@ class KilledIT {
           kills += status == 137 ? 1 : 0;
           handled = status == 0 ? Math.max(handled, each.getKey()) : handled;
         }
+        // The machine may be more or less busy than at the first run.
+        whole = whole.multipliedBy(kills > killsBefore ? 21 : 16).dividedBy(20);
         // Everything that a successful run reported is still there.
         assertThat(version(conf)).isGreaterThanOrEqualTo(handled);
       }
