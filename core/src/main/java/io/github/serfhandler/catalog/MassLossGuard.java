@@ -341,6 +341,7 @@ public final class MassLossGuard {
     /** Finds the losses and joins of a service. */
     void check(Service one) {
       List<Loss> found = lost(one);
+      List<Instance> more = withoutMoved(one);
       if (!found.isEmpty()) {
         List<Instance> shown = current.instances(one.product(), one.service());
         boolean isEmpty = shown.isEmpty();
@@ -348,7 +349,7 @@ public final class MassLossGuard {
             new Evidence(
                 isCutOff || isAlone || (isEmpty && isMassLoss(found)),
                 own.instances().containsAll(shown) && !isOnce,
-                one.joined().stream().anyMatch(shown::contains));
+                more.stream().anyMatch(shown::contains));
         found.replaceAll(loss -> retain(loss, evidence));
         found.removeIf(loss -> !now.isBefore(endOf(loss, evidence)));
         removeReplaced(found, one.alive().size());
@@ -367,17 +368,28 @@ public final class MassLossGuard {
         }
       }
       losses.addAll(found);
-      if (!one.before().isEmpty() && !one.joined().isEmpty()) {
-        // An instance that has moved to another port has replaced itself, and nobody else.
-        Set<String> moved = new HashSet<>();
-        difference(one.before(), one.alive()).forEach(gone -> moved.add(gone.node()));
-        one.known().keySet().forEach(gone -> moved.add(gone.node()));
-        for (Instance instance : one.joined()) {
-          if (!moved.remove(instance.node())) {
-            joins.add(new Join(one.product(), one.service(), instance, now));
-          }
+      if (!one.before().isEmpty()) {
+        for (Instance instance : more) {
+          joins.add(new Join(one.product(), one.service(), instance, now));
         }
       }
+    }
+
+    /** Returns the new instances, without those that only follow another one of their node. */
+    private static List<Instance> withoutMoved(Service one) {
+      if (one.joined().isEmpty()) {
+        return List.of();
+      }
+      Set<String> nodes = new HashSet<>();
+      difference(one.before(), one.alive()).forEach(gone -> nodes.add(gone.node()));
+      one.known().keySet().forEach(gone -> nodes.add(gone.node()));
+      List<Instance> more = new ArrayList<>();
+      for (Instance instance : one.joined()) {
+        if (!nodes.remove(instance.node())) {
+          more.add(instance);
+        }
+      }
+      return more;
     }
 
     /** Returns the instances of a service that have disappeared and may return, in order. */

@@ -437,6 +437,21 @@ class MassLossGuardTest {
   }
 
   @Test
+  void givesTheOthersTimeWhenOneReturnsWithANewPort() {
+    set(MemberStatus.ALIVE, "a", "b", "c", "d");
+    members.put("d", Fixtures.member("d", addr("d"), MemberStatus.ALIVE, "svc=p/db:1"));
+    pass();
+    set(MemberStatus.FAILED, "a", "b", "c");
+    pass();
+    after(seconds(9));
+    set(MemberStatus.ALIVE, "b");
+    members.put("a", Fixtures.member("a", addr("a"), MemberStatus.ALIVE, "svc=p/web:81"));
+    assertThat(web()).containsExactly("a", "b", "c");
+    after(seconds(31));
+    assertThat(web()).containsExactly("a", "b");
+  }
+
+  @Test
   void holdsAServiceThatHasJustGrown() {
     set(MemberStatus.ALIVE, "a");
     pass();
