@@ -54,6 +54,9 @@ class TrainingIT {
     assertThat(event.status()).isZero();
     assertThat(folder.resolve("conf").resolve("services.json")).content().contains("product1");
     assertThat(classes("start")).isNotEmpty().isSubsetOf(trained);
+    assertThat(classes("start"))
+        .as("the first equals, hashCode or toString of a record takes 10 ms")
+        .doesNotContain("java.lang.runtime.ObjectMethods");
   }
 
   @Test

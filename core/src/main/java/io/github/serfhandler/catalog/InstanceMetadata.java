@@ -103,7 +103,8 @@ public record InstanceMetadata(
 
   /** Returns whether its application has registered its share of the load. */
   public boolean hasWeights() {
-    return !weights.equals(Weights.NONE);
+    // The first call of a record's equals takes 10 ms, which each event would pay.
+    return weights.passing != Weights.NONE.passing || weights.warning != Weights.NONE.warning;
   }
 
   /** Returns whether there is nothing beyond place, state and listing. */
