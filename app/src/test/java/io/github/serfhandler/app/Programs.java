@@ -118,11 +118,22 @@ public final class Programs
       // Empty if a test redirects the stream.
       Files.createFile(out);
       Files.createFile(err);
-      PackagedProgram program = new PackagedProgram(command, builder.start(), out, err);
+      Process process = builder.start();
+      if (builder.environment().containsKey("FAKETIME_TIMESTAMP_FILE")) {
+        var unused = process.onExit().thenAccept(Programs::tidyAfterFaketime);
+      }
+      PackagedProgram program = new PackagedProgram(command, process, out, err);
       started.add(program);
       return program;
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start " + command, e);
+    }
+  }
+
+  /** Deletes what libfaketime leaves of a killed program; it would make {@code faketime} fail. */
+  private static void tidyAfterFaketime(Process ended) {
+    for (String name : List.of("faketime_shm_", "sem.faketime_sem_")) {
+      boolean unused = Path.of("/dev/shm", name + ended.pid()).toFile().delete();
     }
   }
 

@@ -460,7 +460,7 @@ class OperatorFaultsIT {
     cause(
         trial,
         () -> {
-          shell(admin1, "faketime -f -31d " + request);
+          shell(admin1, ShiftedClock.at("-31d", request));
           operated.configureAdmin(
               admin1.here("api.cert_file: FOLDER/api.pem\napi.key_file: FOLDER/api.key\n"));
           admin1.agent().signal("HUP");

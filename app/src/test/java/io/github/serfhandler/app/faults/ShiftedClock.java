@@ -1,7 +1,5 @@
 package io.github.serfhandler.app.faults;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -20,32 +18,37 @@ import java.util.function.Consumer;
  * ends each timed wait of Java at once.
  */
 final class ShiftedClock {
-  private final String library;
+  /**
+   * The loader knows what {@code $LIB} is. The wrapper {@code faketime} is of no use: it fails if a
+   * killed program with the same process ID has left its semaphore.
+   */
+  private static final String LIBRARY = "/usr/$LIB/faketime/libfaketimeMT.so.1";
+
   private final Path file;
 
   /** Creates a clock that shows the right time, controlled by a file in this folder. */
   ShiftedClock(Path folder) {
-    this.library = library();
+    // The loader ignores a library that it cannot find: no clock would jump.
+    Trial.require(
+        works(), "needs libfaketime: apt-get install -y --no-install-recommends faketime");
     this.file = folder.resolve("clock");
     jump("+0");
   }
 
-  /** Returns the path of the library, from the variable that the wrapper {@code faketime} sets. */
-  private static String library() {
-    String missing = "needs libfaketime: apt-get install -y --no-install-recommends faketime";
+  /** Returns a shell command with the clock at this value of {@code FAKETIME}. */
+  static String at(String time, String command) {
+    return "LD_PRELOAD='" + LIBRARY + "' FAKETIME='" + time + "' " + command;
+  }
+
+  private static boolean works() {
     try {
       Process process =
-          new ProcessBuilder("faketime", "-m", "-f", "+0s", "printenv", "LD_PRELOAD")
+          new ProcessBuilder("/bin/sh", "-c", at("2001-06-01 00:00:00", "date +%Y"))
               .redirectErrorStream(true)
               .start();
-      String found =
-          new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-      // An error message here would be used as the name of a library and ignored: no clock would
-      // jump.
-      assertThat(found).as("what faketime preloads").endsWith(".so.1").doesNotContain(" ");
-      return found;
+      return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+          .equals("2001\n");
     } catch (IOException e) {
-      Trial.require(false, missing);
       throw new UncheckedIOException(e);
     }
   }
@@ -54,7 +57,7 @@ final class ShiftedClock {
   Consumer<ProcessBuilder> shown() {
     Map<String, String> variables =
         Map.of(
-            "LD_PRELOAD", library,
+            "LD_PRELOAD", LIBRARY,
             "FAKETIME_TIMESTAMP_FILE", file.toString(),
             "FAKETIME_NO_CACHE", "1",
             "FAKETIME_DONT_FAKE_MONOTONIC", "1",
@@ -70,7 +73,7 @@ final class ShiftedClock {
     Map<String, String> variables =
         Map.of(
             "LD_PRELOAD",
-            library,
+            LIBRARY,
             "FAKETIME_TIMESTAMP_FILE",
             file.toString(),
             "FAKETIME_NO_CACHE",
