@@ -11,6 +11,7 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.rollout.NodeEffects.Observation;
 import io.github.serfhandler.rollout.NodeTurn.Action;
 import io.github.serfhandler.rollout.NodeTurn.Effects;
@@ -198,8 +199,10 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
                         .formatted(key.product(), key.name()))
                 .naming(key.toString()));
       } else if (!failure.isEmpty()) {
+        // Afterwards it is history: what still does not work is a problem of its own.
+        Severity severity = turn.isGoingBack(now) ? Severity.WARNING : Severity.NOTE;
         problems.add(
-            Problem.warning(Kind.CONFIG, name + "was taken back")
+            Problem.of(severity, Kind.CONFIG, name + "was taken back")
                 .because(failure)
                 .fix(
                     "correct what the reason says, and publish it again with --rolling, or change it in the store that it comes from")

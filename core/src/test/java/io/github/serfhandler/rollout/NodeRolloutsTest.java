@@ -390,13 +390,21 @@ class NodeRolloutsTest {
   }
 
   @Test
-  void anyPublicationEndsTheWarningThatAVersionWasTakenBack() throws Exception {
+  void aVersionThatWasTakenBackIsANoteOnceAllWorksAndEndsWithAnyPublication() throws Exception {
     send(5, ALL);
     clock.advance(Duration.ofMinutes(3));
     node.step();
     assertThat(node.problems())
-        .extracting(Problem::text)
-        .containsExactly("shop/db version 5 was taken back");
+        .singleElement()
+        .extracting(Problem::text, Problem::isNote)
+        .containsExactly("shop/db version 5 was taken back", false);
+    node.step();
+    report(HealthStatus.PASSING);
+    node.step();
+    assertThat(node.problems())
+        .singleElement()
+        .extracting(Problem::text, Problem::isNote)
+        .containsExactly("shop/db version 5 was taken back", true);
     replica.apply(update(2), "event");
     node.step();
     assertThat(node.problems()).isEmpty();
