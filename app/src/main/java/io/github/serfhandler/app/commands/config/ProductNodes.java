@@ -252,6 +252,10 @@ public final class ProductNodes {
     List<String> able = expected.stream().filter(node -> !absent.contains(node)).toList();
     Answers answers = ask(subject, able, true, timeout);
     answers.silent.stream().filter(this::runsNone).forEach(absent::add);
+    return withoutAbsent(answers);
+  }
+
+  private Answers withoutAbsent(Answers answers) {
     SortedSet<String> silent = new TreeSet<>(answers.silent);
     silent.removeAll(absent);
     return new Answers(answers.statuses, answers.errors, answers.busy, silent);
@@ -260,17 +264,21 @@ public final class ProductNodes {
   /**
    * Asks all nodes for their version of a key, before it is changed. If all nodes of its product
    * seem to have only Serf, they get the whole time: nobody else can tell the version.
+   *
+   * @param waits whether the command vouches for all nodes. Then such nodes always get the whole
+   *     time, once: one may be slow and have an earlier version
    */
-  Answers askBeforeChange(Key key) {
+  Answers askBeforeChange(Key key, boolean waits) {
     SortedSet<String> nodes = of(key.product());
-    if (absent.containsAll(nodes) || !serfOnly().containsAll(nodes)) {
-      return ask(key.toString(), nodes, Duration.ZERO);
-    }
-    serfOnly().removeAll(nodes);
+    boolean hasOthers = !serfOnly().containsAll(nodes);
+    Set<String> doubtful = new HashSet<>(hasOthers && !waits ? Set.of() : nodes);
+    doubtful.removeIf(node -> !runsNone(node) || absent.contains(node));
+    serfOnly().removeAll(doubtful);
     Answers answers = ask(key.toString(), nodes, Duration.ZERO);
-    serfOnly().addAll(answers.silent);
-    absent.addAll(answers.silent);
-    return answers;
+    doubtful.retainAll(answers.silent);
+    serfOnly().addAll(doubtful);
+    absent.addAll(doubtful);
+    return hasOthers ? withoutAbsent(answers) : answers;
   }
 
   /**
@@ -355,7 +363,7 @@ public final class ProductNodes {
    * Returns whether a node has only Serf, see {@link SerfOnlyNodes}, and has not answered this
    * object. {@code status} does not miss a serf-handler there either.
    */
-  boolean runsNone(String node) {
+  public boolean runsNone(String node) {
     return serfOnly().contains(node);
   }
 

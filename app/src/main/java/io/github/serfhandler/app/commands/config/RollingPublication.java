@@ -64,7 +64,7 @@ final class RollingPublication {
             Wiring.records(invocation.settings()),
             update -> new LocalCopy(invocation).offer(update, fleet));
     this.fleet = fleet;
-    this.answers = fleet.askBeforeChange(key);
+    this.answers = fleet.askBeforeChange(key, /* waits= */ true);
     this.options =
         new RolloutLead.Options(
             invocation.value(SOAK),

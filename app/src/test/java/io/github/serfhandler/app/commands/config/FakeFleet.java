@@ -32,6 +32,7 @@ public final class FakeFleet implements AutoCloseable {
   private final Map<String, Map<String, byte[]>> answers = new ConcurrentHashMap<>();
   private final Map<String, byte[]> firstFormat = new ConcurrentHashMap<>();
   private final Set<String> missing = ConcurrentHashMap.newKeySet();
+  private final Set<String> slow = ConcurrentHashMap.newKeySet();
 
   public FakeFleet() {
     members(NODE1);
@@ -47,7 +48,9 @@ public final class FakeFleet implements AutoCloseable {
           for (var answer : answers.getOrDefault(name, Map.of()).entrySet()) {
             String node = answer.getKey();
             byte[] first = firstFormat.get(node);
-            if (!missing.remove(node) && (first != null || !isFirstFormat)) {
+            boolean isLate =
+                slow.contains(node) && !Long.valueOf(0).equals(x.request().field("Timeout"));
+            if (!missing.remove(node) && !isLate && (first != null || !isFirstFormat)) {
               x.reply(
                   Records.response(
                       node, isFirstFormat && first != null ? first : answer.getValue()));
@@ -95,6 +98,12 @@ public final class FakeFleet implements AutoCloseable {
   /** Lets a node not get the next query. */
   FakeFleet missesOneQuery(String node) {
     missing.add(node);
+    return this;
+  }
+
+  /** Lets a node answer only queries that last as long as Serf waits. */
+  FakeFleet isSlow(String node) {
+    slow.add(node);
     return this;
   }
 

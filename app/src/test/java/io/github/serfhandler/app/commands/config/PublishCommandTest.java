@@ -414,13 +414,7 @@ class PublishCommandTest {
   /** Whoever waits for them waits forever; serf-handler status does not miss them either. */
   @Test
   void doesNotWaitForNodesThatHaveOnlySerf() throws IOException {
-    Path own = Files.createDirectories(folder.resolve("conf/.serf-handler"));
-    String known =
-        "{\"address\":\"127.0.0.1:7946\",\"listed\":true,\"since\":0,\"status\":\"alive\",";
-    Files.writeString(
-        own.resolve("nodes.json"),
-        "{\"self\":\"node1\",\"address\":\"127.0.0.1:7946\",\"nodes\":{\"node2\":%s\"handler\":true},\"node10\":%s\"handler\":false}}}"
-            .formatted(known, known));
+    Path known = knowNoHandlerOnNode10();
     assertThat(publish("--wait", "--timeout=300ms").status()).as("no node has it").isEqualTo(1);
     for (String node : List.of("node1", "node2")) {
       fleet.holds(node, 12).answer("config_updated", node, "ok");
@@ -429,15 +423,43 @@ class PublishCommandTest {
     assertThat(publish("--wait", "--timeout=10m").assertDone().out())
         .endsWith("node10   absent    serf-handler has never run there\n");
     assertThat(fleet.queries("config_status").stream().skip(before))
-        .as("one question and its repetition, neither for as long as Serf waits")
-        .hasSize(2)
-        .noneMatch(query -> Long.valueOf(0).equals(query.field("Timeout")));
+        .as("one question and its repetition, however long --timeout is")
+        .hasSize(2);
+    before = fleet.queries("config_status").size();
+    assertThat(publish().status()).isZero();
+    assertThat(fleet.queries("config_status").get(before).field("Timeout"))
+        .as("without --wait, not as long as Serf waits")
+        .isNotEqualTo(0L);
     assertThat(Run.of("config", "status", "shop", "db", fleet.option(), conf()).assertDone().out())
         .containsPattern("node10 +- +- +absent +serf-handler has never run there");
     assertThat(publish("--wait", "--wait-for=node10", "--timeout=300ms").status()).isEqualTo(1);
-    Files.delete(own.resolve("nodes.json"));
+    Files.delete(known);
     assertThat(publish("--wait", "--timeout=300ms").out())
         .contains("node10   silent    no serf-handler answers there");
+  }
+
+  /** An earlier version looks like Serf alone, and may need more than a second. */
+  @Test
+  void waitsForASlowNodeThatSeemsToHaveOnlySerf() throws IOException {
+    Path unused = knowNoHandlerOnNode10();
+    for (String node : List.of("node1", "node2")) {
+      fleet.holds(node, 12).answer("config_updated", node, "ok");
+    }
+    fleet.isSlow("node10").holds("node10", 12).answer("config_updated", "node10", "error: full");
+    Run run = publish("--wait");
+    assertThat(run.status()).as(run.toString()).isEqualTo(1);
+    assertThat(run.out()).containsPattern("node10 +rejected +full");
+  }
+
+  /** Returns the file that says so. */
+  private Path knowNoHandlerOnNode10() throws IOException {
+    Path own = Files.createDirectories(folder.resolve("conf/.serf-handler"));
+    String known =
+        "{\"address\":\"127.0.0.1:7946\",\"listed\":true,\"since\":0,\"status\":\"alive\",";
+    return Files.writeString(
+        own.resolve("nodes.json"),
+        "{\"self\":\"node1\",\"address\":\"127.0.0.1:7946\",\"nodes\":{\"node2\":%s\"handler\":true},\"node10\":%s\"handler\":false}}}"
+            .formatted(known, known));
   }
 
   @Test
