@@ -38,7 +38,8 @@ import java.util.Optional;
  *   <tr><td>all nodes use the service again <td>0
  *   <tr><td>it works, but is not in use: Serf is away, the whole node is drained, it failed often,
  *     a node does not follow <td>0 and a warning
- *   <tr><td>its checks have no result since its start, or no {@code agent} runs <td>0 and a warning
+ *   <tr><td>its checks have no result since its start <td>0 and a warning
+ *   <tr><td>no {@code agent} runs that could announce it <td>0 and a warning, after five seconds
  *   <tr><td>the application has ended, which systemd reports itself <td>0 at once
  *   <tr><td>its check fails until the timeout, so that a deployment has to stop <td>1 and the
  *     reason
@@ -203,7 +204,7 @@ final class DrainCommands {
       } catch (SerfConnectionException e) {
         if (!inUse) {
           throw e;
-        } else if (!isWaiting || wait.isSerfOverdue() || wait.isOverdue()) {
+        } else if (!isWaiting || wait.isStartOverdue() || wait.isOverdue()) {
           return String.valueOf(e.getMessage());
         }
       }

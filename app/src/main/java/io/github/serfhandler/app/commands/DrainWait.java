@@ -52,8 +52,8 @@ final class DrainWait {
   private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
   private static final Duration MAX_PAUSE = Duration.ofSeconds(1);
 
-  /** How long {@code undrain --wait} waits for a Serf agent that may be starting. */
-  private static final Duration SERF_START = Duration.ofSeconds(5);
+  /** How long {@code undrain --wait} waits for Serf or {@code agent}: they may be starting. */
+  private static final Duration START = Duration.ofSeconds(5);
 
   /**
    * All instances of a service may be out of service only for a moment, while the tag of another
@@ -82,6 +82,9 @@ final class DrainWait {
    */
   private final Map<String, String> answers = new HashMap<>();
 
+  /** The name of this node; empty before the first question. */
+  private String self = "";
+
   /** The instances that the last question was about. */
   private List<Instance> instances = List.of();
 
@@ -100,9 +103,9 @@ final class DrainWait {
     return hasPassed(timeout);
   }
 
-  /** Returns whether a Serf agent that was starting would answer by now. */
-  boolean isSerfOverdue() {
-    return hasPassed(SERF_START);
+  /** Returns whether Serf or {@code agent} would be there by now if they were starting. */
+  boolean isStartOverdue() {
+    return hasPassed(START);
   }
 
   private boolean hasPassed(Duration time) {
@@ -167,11 +170,14 @@ final class DrainWait {
         warnNotUsed(name, "the main process of its unit has ended");
         return ExitStatus.DONE; // systemd says so, and why.
       }
+      hasAgent = hasAgent || agent.isRunning();
+      // Only the agent announces services. With wrong settings, it does not even start.
+      boolean isStuck = !fault.isEmpty() || (!hasAgent && open.containsKey(self));
       String failure = failure(awaited);
       if (isOverdue() && !failure.isEmpty()) {
         invocation.report(failure + "; see: serf-handler checks");
         return ExitStatus.FAILED;
-      } else if (isOverdue() || (!fault.isEmpty() && failure.isEmpty() && isSerfOverdue())) {
+      } else if (isOverdue() || (isStuck && failure.isEmpty() && isStartOverdue())) {
         String unserved = fault.isEmpty() ? unserved(open) : "";
         if (!unserved.isEmpty()) {
           invocation.report(unserved);
@@ -242,10 +248,10 @@ final class DrainWait {
   }
 
   /** Returns the services of this node that only its record has. */
-  private static List<ServiceRegistration> untagged(Optional<Node> self, ServiceTags tags) {
+  private static List<ServiceRegistration> untagged(Optional<Node> own, ServiceTags tags) {
     Set<String> named = new HashSet<>();
     tags.node().services().forEach(one -> named.add(one.toString()));
-    return self.map(Node::services).orElse(List.of()).stream()
+    return own.map(Node::services).orElse(List.of()).stream()
         .filter(one -> !named.contains(one.toString()))
         .toList();
   }
@@ -255,13 +261,12 @@ final class DrainWait {
     SortedMap<String, String> open = new TreeMap<>(NaturalOrder.INSTANCE);
     ServiceTags tags = new ServiceTags(client.stats().tags());
     ProductNodes fleet = new ProductNodes(client, invocation);
+    self = fleet.self();
     boolean isAll = awaited.contains(LocalServices.ALL);
     List<ServiceRegistration> services = new ArrayList<>();
-    Optional<Node> self =
-        Wiring.records(invocation.settings())
-            .apply(Catalog.of(client.members()))
-            .node(fleet.self());
-    List<ServiceRegistration> untagged = untagged(self, tags);
+    Optional<Node> own =
+        Wiring.records(invocation.settings()).apply(Catalog.of(client.members())).node(self);
+    List<ServiceRegistration> untagged = untagged(own, tags);
     for (String entry : awaited) {
       List<ServiceRegistration> found =
           new ArrayList<>(isAll ? tags.node().services() : tags.services(entry));
@@ -272,13 +277,11 @@ final class DrainWait {
       }
       if (inUse && found.isEmpty()) {
         String reason = agent.reason(entry);
-        open.put(
-            fleet.self(),
-            entry + " is not announced yet" + (reason.isEmpty() ? "" : ": " + reason));
+        open.put(self, entry + " is not announced yet" + (reason.isEmpty() ? "" : ": " + reason));
         return open;
       } else if (inUse && found.stream().anyMatch(ServiceRegistration::down)) {
         // Others use it nevertheless if all instances are out of service.
-        open.put(fleet.self(), entry + " is still out of service");
+        open.put(self, entry + " is still out of service");
         return open;
       }
       services.addAll(found);
@@ -288,7 +291,7 @@ final class DrainWait {
       return open;
     }
     instances =
-        self.filter(node -> node.addr() != null)
+        own.filter(node -> node.addr() != null)
             .map(node -> services.stream().map(node::instance).toList())
             .orElse(List.of());
     List<String> names = new ArrayList<>();
@@ -297,7 +300,7 @@ final class DrainWait {
         names.add(one.toString());
       }
     }
-    UseQuery query = new UseQuery(fleet.self(), names, inUse);
+    UseQuery query = new UseQuery(self, names, inUse);
     SortedSet<String> expected = fleet.alive();
     expected.removeIf(node -> answers.containsKey(node) && reasonOf(node).isEmpty());
     ask(fleet, query, expected);
@@ -305,15 +308,18 @@ final class DrainWait {
     SortedSet<String> users = fleet.matching(ServiceTags.PRODUCTS, EVERY_PRODUCT);
     services.forEach(one -> users.addAll(fleet.of(one.product())));
     if (!hasAgent) {
-      users.remove(fleet.self());
+      users.remove(self);
     }
-    users.removeIf(node -> !expected.contains(node) || answers.containsKey(node));
-    SortedMap<String, String> silence = fleet.explainMissingAnswers(users);
-    users.removeIf(node -> !ProductNodes.OLDER.equals(silence.get(node)));
-    if (!users.isEmpty()) { // They have answered another question, so they may only have been busy.
-      ask(fleet, query, users);
-      silence.keySet().removeAll(answers.keySet());
+    // Settings can name a product, too, and an earlier version looks like Serf alone.
+    Set<String> silent = new HashSet<>(expected);
+    silent.removeIf(node -> !users.contains(node) && (inUse || !fleet.runsNone(node)));
+    silent.removeAll(answers.keySet());
+    SortedMap<String, String> silence = fleet.explainMissingAnswers(silent);
+    silent.removeIf(node -> !ProductNodes.OLDER.equals(silence.get(node)));
+    if (!silent.isEmpty()) { // They have answered another question, so they may have been busy.
+      ask(fleet, query, silent);
     }
+    silence.keySet().removeIf(node -> answers.containsKey(node) || !users.contains(node));
     for (String node : expected) {
       reasonOf(node).ifPresent(reason -> open.put(node, reason));
       answers.putIfAbsent(node, "");

@@ -35,10 +35,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code checks}, {@code drain} and {@code undrain} with and without {@code agent}. */
 class LocalServiceCommandsTest {
@@ -337,14 +341,18 @@ class LocalServiceCommandsTest {
         .contains("warning: shop/web stays out of use, as all services of this node are drained");
   }
 
-  private Run undrain(String service) {
+  private Run waiting(String command, String service, String timeout) {
     return Run.of(
-        "undrain",
+        command,
         service,
         "--wait",
-        "--timeout=1s",
+        "--timeout=" + timeout,
         "--conf-dir=" + conf,
         "--rpc-addr=" + agent.rpcAddr());
+  }
+
+  private Run undrain(String service) {
+    return waiting("undrain", service, "1s");
   }
 
   /** Returns its messages. */
@@ -413,21 +421,19 @@ class LocalServiceCommandsTest {
           }
           exchange.reply(Records.done());
         });
-    Run drain =
-        Run.of(
-            "drain",
-            "shop/web",
-            "--wait",
-            "--timeout=1s",
-            "--conf-dir=" + conf,
-            "--rpc-addr=" + agent.rpcAddr());
+    assertDrainWaitsForLb1();
+  }
+
+  private void assertDrainWaitsForLb1() {
+    Run drain = waiting("drain", "shop/web", "1s");
     assertThat(drain.status()).as(drain.toString()).isEqualTo(1);
     assertThat(drain.err()).contains("lb1: HAProxy uses it").doesNotContain("older versions");
   }
 
   /** An earlier version looks like Serf alone, and may need more than a second. */
-  @Test
-  void drainWaitsForASlowUserThatSeemsToHaveOnlySerf() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"products", "role"}) // Without the tag, its settings name the product.
+  void drainWaitsForASlowUserThatSeemsToHaveOnlySerf(String tag) throws IOException {
     String known =
         "{\"address\":\"127.0.0.1:7946\",\"listed\":true,\"since\":0,\"status\":\"alive\",\"handler\":false}";
     Files.writeString(
@@ -436,7 +442,7 @@ class LocalServiceCommandsTest {
             .formatted(known));
     agent.members(
         FakeMember.named("fake").withTag("svc", "shop/web:80"),
-        FakeMember.named("lb1").withTag("products", "shop"));
+        FakeMember.named("lb1").withTag(tag, "shop"));
     agent.on(
         "query",
         exchange -> {
@@ -449,16 +455,17 @@ class LocalServiceCommandsTest {
           }
           exchange.reply(Records.done());
         });
-    Run drain =
-        Run.of(
-            "drain",
-            "shop/web",
-            "--wait",
-            "--timeout=1s",
-            "--conf-dir=" + conf,
-            "--rpc-addr=" + agent.rpcAddr());
-    assertThat(drain.status()).as(drain.toString()).isEqualTo(1);
-    assertThat(drain.err()).contains("lb1: HAProxy uses it");
+    assertDrainWaitsForLb1();
+  }
+
+  /** As after a reboot with wrong settings: Serf has lost the tags, and no agent starts. */
+  @Test
+  @Timeout(value = 5, unit = TimeUnit.MINUTES)
+  void undrainDoesNotWaitForAnAgentThatDoesNotRun() {
+    agent.members(FakeMember.named("fake").withTag("products", "shop"));
+    Run undrain = waiting("undrain", "shop/web", "1h");
+    assertThat(undrain.status()).as(undrain.toString()).isZero();
+    assertThat(undrain.err()).contains(NO_AGENT, "fake: shop/web is not announced yet");
   }
 
   @Test
