@@ -273,6 +273,11 @@ public final class ManagedFiles implements AutoCloseable {
     }
   }
 
+  /** Returns what the status file would have now. */
+  public String statusText() {
+    return GroupStatus.json(status()).build().compact();
+  }
+
   /** Returns how far the files, and the programs that read them, are with the last snapshot. */
   public Progress progress() {
     return groups().stream()

@@ -32,7 +32,7 @@ public final class OwnFile {
   private final Logger log;
 
   /** The text that the file should have. */
-  private String latest = "";
+  private volatile String latest = "";
 
   /** The text that was written last. */
   private String last = "";
@@ -144,6 +144,11 @@ public final class OwnFile {
     last = latest;
     isSynced = synced;
     isFailing = false;
+  }
+
+  /** Returns the text that the file should have; empty before the first. Any thread may ask. */
+  public String latest() {
+    return latest;
   }
 
   /** Deletes the file, if it exists. */

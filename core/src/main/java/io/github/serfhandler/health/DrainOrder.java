@@ -2,11 +2,16 @@ package io.github.serfhandler.health;
 
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Names;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -14,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What {@code drain} or {@code undrain} wants. Immutable. The running agent carries it out; without
- * one, the command does so itself, with the services that it finds in the files.
+ * one, the command does so itself: {@link #applyToFiles}.
  *
  * @param typed the service as the user has typed it; null for all of the node
  * @param inUse whether it is to come back
@@ -79,6 +84,31 @@ public record DrainOrder(@Nullable String typed, boolean inUse, String reason, b
         json.required("inUse").asBoolean(),
         json.required("reason").asText(),
         json.required("mustExist").asBoolean());
+  }
+
+  /**
+   * Carries it out in the files of an agent that does not answer. These, its settings and the tags
+   * say which services the node has; it checks none of them.
+   *
+   * @param serf gets the new tags; null if it is away, or an agent runs that will set them
+   * @throws IllegalArgumentException if the node does not have the service
+   */
+  public Outcome applyToFiles(
+      FileStore store,
+      Path confDir,
+      List<LocalService> configured,
+      ServiceTags present,
+      @Nullable SerfClient serf)
+      throws IOException, InterruptedException {
+    LocalServices services = new LocalServices(Clock.systemUTC());
+    services.open(store, confDir);
+    services.configure(configured);
+    services.adopt(present);
+    Outcome outcome = applyTo(services);
+    if (serf != null && outcome.unsaved.isEmpty() && !outcome.isNodeDrained) {
+      LocalTags.Change unused = services.announce(serf);
+    }
+    return outcome;
   }
 
   /**

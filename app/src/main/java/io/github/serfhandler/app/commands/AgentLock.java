@@ -3,11 +3,8 @@ package io.github.serfhandler.app.commands;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.github.serfhandler.app.cli.FailedException;
-import io.github.serfhandler.app.doctor.StartingAgent;
-import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.files.Directories;
 import io.github.serfhandler.files.OwnFile;
 import io.github.serfhandler.util.FileLock;
 import java.io.IOException;
@@ -16,10 +13,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * products would rewrite each other's files for ever. Confined to one thread.
  *
  * <p>The file names the process, and says when it stops. A new process waits for the end of one
- * that stops, and fails beside one that does not.
+ * that stops, and fails beside one that does not. Commands ask {@link RunningAgent} about it.
  */
 final class AgentLock implements AutoCloseable {
   /** A command may look at the lock at the same moment. */
@@ -59,7 +54,7 @@ final class AgentLock implements AutoCloseable {
     boolean waits = false;
     try {
       while (true) {
-        FileChannel channel = open(confDir);
+        FileChannel channel = RunningAgent.openLock(confDir);
         String other = read(channel);
         Optional<FileLock> lock = FileLock.acquire(channel, TIMEOUT);
         if (lock.isPresent()) {
@@ -88,7 +83,9 @@ final class AgentLock implements AutoCloseable {
       log.accept(
           Level.WARNING,
           "cannot lock %s (%s); continuing, but make sure that no other agent keeps the same directory"
-              .formatted(SafeText.escape(file(confDir).toString()), FailedException.describe(e)));
+              .formatted(
+                  SafeText.escape(RunningAgent.lockFile(confDir).toString()),
+                  FailedException.describe(e)));
       return new AgentLock(confDir, null, null);
     }
   }
@@ -119,7 +116,7 @@ final class AgentLock implements AutoCloseable {
   /** Returns whether somebody has removed the file, and the directory is in use again. */
   boolean isLost() {
     return channel != null
-        && Files.notExists(file(confDir))
+        && Files.notExists(RunningAgent.lockFile(confDir))
         && Files.exists(confDir.resolve(OwnFile.FOLDER));
   }
 
@@ -140,53 +137,5 @@ final class AgentLock implements AutoCloseable {
     } catch (IOException e) {
       return; // The end of the process releases it.
     }
-  }
-
-  /**
-   * Returns whether {@code agent} runs with this directory.
-   *
-   * @throws IOException if this user may not open the lock, or the file system has no locks
-   */
-  static boolean isHeld(Path confDir) throws IOException {
-    if (Files.notExists(file(confDir))) {
-      return false;
-    }
-    Optional<FileLock> lock = FileLock.tryAcquire(open(confDir));
-    if (lock.isPresent()) {
-      lock.get().close();
-    }
-    return lock.isEmpty();
-  }
-
-  /** Returns whether the agent that had this process ID still runs with this directory. */
-  static boolean isHeldBy(long pid, Path confDir) {
-    try {
-      // After a reboot another program may have the ID.
-      return ProcessHandle.of(pid).isPresent() && isHeld(confDir);
-    } catch (IOException e) {
-      return true; // This user may not open the lock.
-    }
-  }
-
-  /** Waits for an {@code agent} with these settings that was started a moment ago. */
-  static void awaitStart(Settings settings) {
-    Path confDir = settings.value(SettingsTable.CONF_DIR);
-    StartingAgent.await(settings, pid -> isHeldBy(pid, confDir), /* isReady= */ () -> true);
-  }
-
-  /** Returns the warning for a command about a directory that no agent uses. */
-  static String unused(Path confDir) {
-    return "no serf-handler agent runs with the directory %s; start one, or use the --conf-dir (or SERF_HANDLER_CONFIG) of the one that runs"
-        .formatted(confDir.toAbsolutePath());
-  }
-
-  private static Path file(Path confDir) {
-    return confDir.resolve(OwnFile.FOLDER).resolve("agent.lock");
-  }
-
-  /** For the owner alone: who may read a file may lock it, and so keep the agent out. */
-  private static FileChannel open(Path confDir) throws IOException {
-    return Directories.open(
-        file(confDir), "rw-------", Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE));
   }
 }

@@ -5,14 +5,14 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
-import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.doctor.StartingAgent;
+import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.health.ServiceMonitor;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
-import java.nio.file.Path;
 import java.util.Optional;
 
 /** The command that prints the services of this node and whether they work. Stateless. */
@@ -30,16 +30,14 @@ final class ChecksCommand {
   }
 
   private static int run(Invocation invocation) {
-    Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
-    AgentLock.awaitStart(invocation.settings());
     RunningAgent agent = new RunningAgent(invocation.settings());
+    StartingAgent.await(invocation.settings(), agent);
     Rows rows = new Rows("service", "status", "since", "checks", "reason");
     boolean isJson = invocation.value(Rows.FORMAT);
-    boolean isCurrent;
+    boolean isCurrent = agent.isRunning();
     boolean hasWarning = false;
     try {
-      Optional<JsonValue> status = agent.status();
-      isCurrent = agent.keeps(status);
+      Optional<JsonValue> status = agent.status(ServiceMonitor.STATUS_FILE);
       if (status.isPresent()) {
         for (JsonValue service : status.get().required("services").asArray()) {
           add(rows, service, isCurrent, isJson);
@@ -67,7 +65,7 @@ final class ChecksCommand {
               + " or add \"warning: fails\" to the check.");
     }
     if (!isCurrent) {
-      invocation.warn(AgentLock.unused(confDir));
+      invocation.warn(agent.absence());
     } else if (rows.isEmpty()) {
       invocation.note(
           "this node checks no services; name them in its settings (services), or register them"

@@ -9,9 +9,8 @@ import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.doctor.Doctor;
 import io.github.serfhandler.app.doctor.Findings;
 import io.github.serfhandler.app.doctor.Findings.Check;
-import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.client.SafeText;
-import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
@@ -32,14 +31,13 @@ final class DoctorCommand {
 
   private static int run(Invocation invocation) {
     Map<String, String> environment = System.getenv();
-    Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
     List<Check> checks =
         new Doctor(
                 invocation.settings(),
                 invocation.configStore(),
                 environment,
                 Clock.systemUTC(),
-                pid -> AgentLock.isHeldBy(pid, confDir))
+                new RunningAgent(invocation.settings())::isRunning)
             .examine();
     boolean colour = StandardStreams.outWantsColour(environment);
     Rows rows = new Rows("result", "subject", "finding", "remedy");

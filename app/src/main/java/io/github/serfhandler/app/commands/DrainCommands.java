@@ -7,19 +7,19 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfConnectionException;
+import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.health.DrainOrder;
 import io.github.serfhandler.health.DrainOrder.Outcome;
 import io.github.serfhandler.health.LocalServices;
-import io.github.serfhandler.health.LocalTags;
 import io.github.serfhandler.health.ServiceTags;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -64,6 +64,7 @@ final class DrainCommands {
   private final SerfClient client;
   private final boolean inUse;
   private final boolean isWaiting;
+  private final Path confDir;
   private final RunningAgent agent;
   private final DrainWait wait;
 
@@ -72,9 +73,10 @@ final class DrainCommands {
     this.invocation = invocation;
     this.client = client;
     this.inUse = inUse;
-    this.wait = new DrainWait(invocation, client, inUse, invocation.value(TIMEOUT));
-    this.isWaiting = invocation.value(WAIT) && !(inUse && UnitCommand.isStartedBySystemd());
+    this.confDir = invocation.settings().value(SettingsTable.CONF_DIR);
     this.agent = new RunningAgent(invocation.settings());
+    this.wait = new DrainWait(invocation, client, agent, inUse, invocation.value(TIMEOUT));
+    this.isWaiting = invocation.value(WAIT) && !(inUse && UnitCommand.isStartedBySystemd());
   }
 
   static Command drain() {
@@ -105,9 +107,8 @@ final class DrainCommands {
   }
 
   private int run() throws IOException, InterruptedException {
-    Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
     String fault = connect();
-    boolean hasAgent = hasAgent(confDir);
+    boolean hasAgent = hasAgent();
     DrainOrder order =
         new DrainOrder(
             invocation.argument(0).orElse(null),
@@ -115,17 +116,9 @@ final class DrainCommands {
             "by " + user(),
             /* mustExist= */ fault.isEmpty() && !(inUse && invocation.value(WAIT)));
     Optional<Outcome> told = agent.order(order);
-    LocalServices saved = told.isPresent() ? null : savedServices(confDir, fault.isEmpty());
-    Outcome outcome;
-    try {
-      outcome = saved == null ? told.orElseThrow() : order.applyTo(saved);
-    } catch (IllegalArgumentException e) {
-      throw new FailedException(String.valueOf(e.getMessage()));
-    }
+    Outcome outcome =
+        told.isPresent() ? told.get() : applyToFiles(order, fault.isEmpty(), hasAgent);
     if (!outcome.unsaved().isEmpty()) {
-      if (saved != null) {
-        throw new FailedException(outcome.unsaved());
-      }
       invocation.warn("this counts only until serf-handler restarts: " + outcome.unsaved());
     }
     if (outcome.isNodeDrained()) {
@@ -138,10 +131,7 @@ final class DrainCommands {
       invocation.note(SafeText.escape(name) + (inUse ? " is not drained" : " is drained"));
     }
     if (!hasAgent) {
-      invocation.warn(AgentLock.unused(confDir));
-      if (saved != null && fault.isEmpty()) {
-        LocalTags.Change unused = saved.announce(client);
-      }
+      invocation.warn(agent.absence());
     }
     for (String one : outcome.downByHand()) {
       invocation.warn(
@@ -164,13 +154,25 @@ final class DrainCommands {
     return ExitStatus.DONE;
   }
 
-  /** Returns the services as the settings, the files and the tags have them. */
-  private LocalServices savedServices(Path confDir, boolean hasSerf) {
-    LocalServices services = new LocalServices(Clock.systemUTC());
-    services.open(Wiring.store(invocation::warn), confDir);
-    services.configure(invocation.settings().value(SettingsTable.SERVICES));
-    services.adopt(new ServiceTags(hasSerf ? client.stats().tags() : Map.of()));
-    return services;
+  /** An agent that does not answer reads the files soon. Without one, this sets the tags, too. */
+  private Outcome applyToFiles(DrainOrder order, boolean hasSerf, boolean hasAgent)
+      throws IOException, InterruptedException {
+    ServiceTags present = new ServiceTags(hasSerf ? client.stats().tags() : Map.of());
+    try {
+      Outcome outcome =
+          order.applyToFiles(
+              Wiring.store(invocation::warn),
+              confDir,
+              invocation.settings().value(SettingsTable.SERVICES),
+              present,
+              hasSerf && !hasAgent ? client : null);
+      if (!outcome.unsaved().isEmpty()) {
+        throw new FailedException(outcome.unsaved()); // It would end with this process.
+      }
+      return outcome;
+    } catch (IllegalArgumentException e) {
+      throw new FailedException(String.valueOf(e.getMessage()));
+    }
   }
 
   private int keepDrained(String service) {
@@ -199,7 +201,7 @@ final class DrainCommands {
   private String connect() throws InterruptedException {
     while (true) {
       try {
-        agent.requireNode(client.stats().agentName());
+        requireNode(client.stats().agentName());
         return "";
       } catch (SerfConnectionException e) {
         if (!inUse) {
@@ -212,9 +214,39 @@ final class DrainCommands {
     }
   }
 
-  private boolean hasAgent(Path confDir) throws IOException {
+  /**
+   * Fails if {@code agent} has used the configuration directory for another node.
+   *
+   * @param node the name of the node at the RPC address
+   */
+  private void requireNode(String node) {
+    String here = invocation.settings().text(SettingsTable.RPC_ADDR);
+    String fault =
+        agent.status(
+            ChangeLogger.STATUS_FILE,
+            "",
+            status -> {
+              String owner = status.required("agentName").asText();
+              String address = status.required("agentAddr").asText();
+              boolean isRenamed = address.equals(here);
+              return owner.isEmpty() || owner.equals(node) || isRenamed
+                  ? ""
+                  : "%s belongs to the node %s, but %s is the node %s; use the --conf-dir of %4$s, or --rpc-addr=%s for %2$s"
+                      .formatted(
+                          SafeText.escape(confDir.toString()),
+                          SafeText.escape(owner),
+                          here,
+                          SafeText.escape(node),
+                          SafeText.escape(address));
+            });
+    if (!fault.isEmpty()) {
+      throw new FailedException(fault);
+    }
+  }
+
+  private boolean hasAgent() throws IOException {
     try {
-      return AgentLock.isHeld(confDir);
+      return agent.hasLock();
     } catch (AccessDeniedException e) {
       throw new FailedException(
           "cannot %s services: this user may not change %s; run it with sudo"

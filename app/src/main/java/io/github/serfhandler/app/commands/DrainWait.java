@@ -5,6 +5,7 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.commands.config.ProductNodes;
 import io.github.serfhandler.app.text.NodeReasons;
+import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Instance;
@@ -91,10 +92,15 @@ final class DrainWait {
   /** The products of the services that it waits for. */
   private final Set<String> products = new HashSet<>();
 
-  DrainWait(Invocation invocation, SerfClient client, boolean inUse, Duration timeout) {
+  DrainWait(
+      Invocation invocation,
+      SerfClient client,
+      RunningAgent agent,
+      boolean inUse,
+      Duration timeout) {
     this.invocation = invocation;
     this.client = client;
-    this.agent = new RunningAgent(invocation.settings());
+    this.agent = agent;
     this.inUse = inUse;
     this.timeout = timeout;
   }
@@ -195,8 +201,8 @@ final class DrainWait {
    * count, since the service may have been restarted.
    */
   private String failure(List<String> awaited) {
-    for (RunningAgent.Service service : agent.services()) {
-      for (RunningAgent.Failure check : service.failures()) {
+    for (OwnService service : OwnService.all(agent)) {
+      for (OwnService.Failure check : service.failures()) {
         if (awaited.stream().anyMatch(service::is)
             && !check.since().isBefore(start.truncatedTo(ChronoUnit.SECONDS))) {
           return SafeText.escape(service.place()) + " does not work: " + check.output();
@@ -276,7 +282,7 @@ final class DrainWait {
         }
       }
       if (inUse && found.isEmpty()) {
-        String reason = agent.reason(entry);
+        String reason = OwnService.reason(agent, entry);
         open.put(self, entry + " is not announced yet" + (reason.isEmpty() ? "" : ": " + reason));
         return open;
       } else if (inUse && found.stream().anyMatch(ServiceRegistration::down)) {

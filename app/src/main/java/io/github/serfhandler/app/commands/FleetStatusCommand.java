@@ -8,24 +8,21 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.StopSignal;
+import io.github.serfhandler.app.doctor.StartingAgent;
 import io.github.serfhandler.app.settings.Setting;
-import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.wiring.ClusterReport;
+import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.discovery.ChangeLogger;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.fleet.FleetUses;
 import io.github.serfhandler.json.JsonArray;
-import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.util.Names;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,11 +61,13 @@ final class FleetStatusCommand {
           .fix("start it on each node: systemctl enable --now serf-handler");
 
   private final Invocation invocation;
+  private final RunningAgent agent;
   private final boolean isJson;
   private final boolean isColoured = StandardStreams.outWantsColour(System.getenv());
 
   private FleetStatusCommand(Invocation invocation) {
     this.invocation = invocation;
+    this.agent = new RunningAgent(invocation.settings());
     this.isJson = invocation.value(Rows.FORMAT);
   }
 
@@ -83,13 +82,12 @@ final class FleetStatusCommand {
   }
 
   private int run() throws InterruptedException {
-    Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
-    AgentLock.awaitStart(invocation.settings());
+    StartingAgent.await(invocation.settings(), agent);
     boolean isWaiting = invocation.value(WAIT) && !invocation.value(WATCH);
     @Nullable ClusterReport awaited = isWaiting ? awaitWell() : null;
     // After the wait: during an update it starts only then.
-    if (!isResident()) {
-      invocation.note(AgentLock.unused(confDir));
+    if (!agent.isRunning()) {
+      invocation.note(agent.absence());
     }
     if (!invocation.value(WATCH)) {
       ClusterReport report = awaited == null ? read(Optional.empty()) : awaited;
@@ -129,17 +127,10 @@ final class FleetStatusCommand {
     }
   }
 
-  private boolean isResident() {
-    try {
-      return AgentLock.isHeld(invocation.settings().value(SettingsTable.CONF_DIR));
-    } catch (IOException e) {
-      return true; // Other users may not open the lock.
-    }
-  }
-
   private ClusterReport read(Optional<Duration> proof) {
     try {
-      ClusterReport report = ClusterReport.read(invocation.settings(), isResident(), proof);
+      ClusterReport report =
+          ClusterReport.read(invocation.settings(), agent, agent.isRunning(), proof);
       List<Problem> problems = new ArrayList<>(wrongSettings(report.problems()));
       problems.addAll(report.problems());
       if (report.handlers() == 0) {
@@ -175,15 +166,14 @@ final class FleetStatusCommand {
 
   /** Returns what the agent of serf-handler knows, which may have seen more before. */
   private String reason(SerfException e) {
-    try {
-      return new RunningAgent(invocation.settings())
-          .read(ChangeLogger.STATUS_FILE)
-          .filter(status -> isResident() && status.required("state").asText().equals("agent-away"))
-          .map(status -> status.required("lastError").asText())
-          .orElse(String.valueOf(e.getMessage()));
-    } catch (StoreException | JsonException unreadable) {
-      return String.valueOf(e.getMessage()); // The command doctor reports it.
-    }
+    String seen = String.valueOf(e.getMessage());
+    return agent.status(
+        ChangeLogger.STATUS_FILE,
+        seen,
+        status ->
+            agent.isRunning() && status.required("state").asText().equals("agent-away")
+                ? status.required("lastError").asText()
+                : seen);
   }
 
   private void print(ClusterReport report) {

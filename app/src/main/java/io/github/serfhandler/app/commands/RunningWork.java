@@ -69,6 +69,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -140,22 +141,22 @@ final class RunningWork implements AutoCloseable {
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     Consumer<String> warnings = text -> LOG.log(Level.WARNING, text);
     FileStore store = Wiring.store(warnings);
+    OwnFile status = new OwnFile(store, confDir, ChangeLogger.STATUS_FILE, LOG);
+    OwnFile problems = new OwnFile(store, confDir, ProblemList.STATUS_FILE, LOG);
     logger =
         new ChangeLogger(
             LOG,
             Clock.systemUTC(),
             settings.text(SettingsTable.RPC_ADDR),
             settings.fileVersion(),
-            new OwnFile(store, confDir, ChangeLogger.STATUS_FILE, LOG),
+            status,
             work.files().isEmpty()
                 ? Optional.empty()
                 : Optional.of(new SnapshotWarnings(settings, work.files())));
     machine =
         new MachineProblems(
             settings, () -> MissingPrograms.besideChecks(settings, System.getenv()));
-    report =
-        new ProblemReport(
-            shared.problems(), new OwnFile(store, confDir, ProblemList.STATUS_FILE, LOG));
+    report = new ProblemReport(shared.problems(), problems);
     MissingPrograms.of(settings, System.getenv()).forEach(warnings);
     if (work.ownsCopy()) {
       SettingsReview review = SettingsReview.of(settings, work.files());
@@ -217,6 +218,15 @@ final class RunningWork implements AutoCloseable {
                     listening == null ? List::of : listening::handlers,
                     listening == null ? List::of : listening::sources,
                     () -> shared.fleet().rollouts(progress.get())));
+        shared
+            .network()
+            .statuses(
+                Map.of(
+                    ChangeLogger.STATUS_FILE, status::latest,
+                    ProblemList.STATUS_FILE, problems::latest,
+                    ManagedFiles.STATUS_FILE, files::statusText,
+                    ServiceMonitor.STATUS_FILE,
+                        () -> shared.services().status(/* hasValues= */ true)));
         shared.network().apply(settings);
         shared.fleet().use(new OwnFile(store, confDir, KnownNodes.FILE, LOG), ownKeys());
         shared

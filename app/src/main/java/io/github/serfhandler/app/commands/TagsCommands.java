@@ -8,6 +8,7 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
@@ -33,7 +34,8 @@ final class TagsCommands {
     return new Command(
             "tags add",
             "announces services that this node runs",
-            invocation -> change(invocation, TagsCommands::add))
+            invocation ->
+                change(invocation, new RunningAgent(invocation.settings()), TagsCommands::add))
         .arguments("PRODUCT/SERVICE[:ADDR][:PORT] ...")
         .settings("rpc conf_dir");
   }
@@ -46,7 +48,9 @@ final class TagsCommands {
   }
 
   private static int change(
-      Invocation invocation, BiFunction<ServiceTags, String, ServiceTags> change)
+      Invocation invocation,
+      RunningAgent agent,
+      BiFunction<ServiceTags, String, ServiceTags> change)
       throws IOException, InterruptedException {
     List<String> entries = new ArrayList<>();
     for (String argument : invocation.arguments()) {
@@ -75,7 +79,7 @@ final class TagsCommands {
     }
     results.forEach(result -> invocation.print(result));
     if (!done.after().equals(done.before())) {
-      explain(invocation, done.before(), done.after());
+      explain(invocation, agent, done.before(), done.after());
     }
     return ExitStatus.DONE;
   }
@@ -84,6 +88,7 @@ final class TagsCommands {
     RunningAgent agent = new RunningAgent(invocation.settings());
     return change(
         invocation,
+        agent,
         (tags, entry) -> {
           requireRemovable(entry, agent);
           return remove(tags, entry);
@@ -92,7 +97,7 @@ final class TagsCommands {
 
   /** Fails if {@code agent} would announce a removed service again. */
   private static void requireRemovable(String entry, RunningAgent agent) {
-    for (RunningAgent.Service own : agent.announced()) {
+    for (OwnService own : OwnService.announced(agent)) {
       if (own.is(entry)) {
         throw new FailedException(
             "cannot remove %s: it %s"
@@ -153,7 +158,8 @@ final class TagsCommands {
   }
 
   /** Prints what the user may not expect. */
-  private static void explain(Invocation invocation, ServiceTags before, ServiceTags after) {
+  private static void explain(
+      Invocation invocation, RunningAgent agent, ServiceTags before, ServiceTags after) {
     for (String added : after.entriesWithout(before)) {
       for (String old : before.entriesOf(added)) {
         invocation.note(
@@ -166,7 +172,7 @@ final class TagsCommands {
       invocation.note("This node now belongs to: " + SafeText.escape(products));
     }
     ServiceTags kept = after;
-    for (RunningAgent.Service own : new RunningAgent(invocation.settings()).announced()) {
+    for (OwnService own : OwnService.announced(agent)) {
       kept = kept.remove(own.place());
     }
     JsonObject.Builder tags = JsonObject.builder();

@@ -13,6 +13,7 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.text.NodeReasons;
 import io.github.serfhandler.app.wiring.ClusterReport;
+import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.NameRules;
@@ -166,7 +167,7 @@ final class WhyCommand {
                   snapshot,
                   ClusterReport.knownNodes(settings),
                   nodes -> ClusterReport.reasons(settings, client, nodes),
-                  agent::reason)
+                  name -> OwnService.reason(agent, name))
               .explain(wanted, node));
     }
     Knowledge known = knowledge(wanted, found);

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.commands;
 
+import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
@@ -10,8 +11,6 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.files.ManagedFiles;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.json.JsonArray;
-import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.render.RenderException;
@@ -128,22 +127,20 @@ record WhyFile(
    * not reload, by their absolute paths.
    */
   static Map<String, String> problems(RunningAgent agent) {
+    return agent.status(ManagedFiles.STATUS_FILE, Map.of(), WhyFile::problemsIn);
+  }
+
+  private static Map<String, String> problemsIn(JsonValue status) {
     Map<String, String> problems = new HashMap<>();
-    try {
-      Optional<JsonValue> status = agent.read(ManagedFiles.STATUS_FILE);
-      for (JsonValue group :
-          status.flatMap(json -> json.member("groups")).orElse(JsonArray.EMPTY).asArray()) {
-        String program = cause(group, "problem");
-        for (JsonValue file : group.required("files").asArray()) {
-          String own = cause(file, "reason");
-          String text = own.isEmpty() ? program : own;
-          if (!text.isEmpty()) {
-            problems.put(file.required("path").asText(), text);
-          }
+    for (JsonValue group : status.required("groups").asArray()) {
+      String program = cause(group, "problem");
+      for (JsonValue file : group.required("files").asArray()) {
+        String own = cause(file, "reason");
+        String text = own.isEmpty() ? program : own;
+        if (!text.isEmpty()) {
+          problems.put(file.required("path").asText(), text);
         }
       }
-    } catch (StoreException | JsonException e) {
-      return problems; // The command doctor reports it.
     }
     return problems;
   }

@@ -5,6 +5,7 @@ import io.github.serfhandler.app.settings.FileRights;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.config.ConfigStore;
@@ -22,6 +23,7 @@ public final class Doctor {
   private final Map<String, String> environment;
   private final Clock clock;
   private final LongPredicate isAgent;
+  private final RunningAgent resident;
   private final Findings found = new Findings();
 
   /**
@@ -40,6 +42,7 @@ public final class Doctor {
     this.environment = environment;
     this.clock = clock;
     this.isAgent = isAgent;
+    this.resident = new RunningAgent(settings);
   }
 
   /** Runs the checks; what others depend on comes first. */
@@ -61,7 +64,7 @@ public final class Doctor {
         () ->
             MissingPrograms.of(settings, environment)
                 .forEach(problem -> found.warn("programs", problem, "")));
-    StatusChecks status = new StatusChecks(confDir, isAgent, found);
+    StatusChecks status = new StatusChecks(resident, isAgent, found);
     awaitStart();
     run("resident agent", status::resident);
     Optional<AgentChecks.Report> report = AgentChecks.run(settings, found);
@@ -100,7 +103,9 @@ public final class Doctor {
   private void awaitStart() {
     run(
         "resident agent",
-        () -> StartingAgent.await(settings, isAgent, () -> MachineChecks.hasPorts(settings)));
+        () ->
+            StartingAgent.await(
+                settings, resident, isAgent, () -> MachineChecks.hasPorts(settings)));
   }
 
   /** Runs a check; an exception is a finding, so that the other checks still run. */

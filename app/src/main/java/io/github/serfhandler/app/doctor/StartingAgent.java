@@ -2,15 +2,9 @@ package io.github.serfhandler.app.doctor;
 
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.discovery.ChangeLogger;
-import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.OwnFile;
-import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.json.JsonException;
-import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.ProblemList;
-import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,31 +18,34 @@ import java.util.function.LongPredicate;
  */
 public final class StartingAgent {
   private static final Duration START = Duration.ofSeconds(10);
-  private static final int MAX_BYTES = 1024 * 1024;
   private static final long LOOK_MILLIS = 100;
 
   private StartingAgent() {}
 
+  /** Waits until the agent has looked for problems. Returns at once if none is new. */
+  public static void await(Settings settings, RunningAgent agent) {
+    await(settings, agent, agent::isRunning, /* isReady= */ () -> true);
+  }
+
   /**
-   * Waits until the agent with these settings has looked for problems. Returns at once if none is
-   * new.
+   * The same for the doctor.
    *
    * @param isAgent returns whether the agent that had this process ID still runs
    * @param isReady what it must have done, too
    */
-  public static void await(Settings settings, LongPredicate isAgent, BooleanSupplier isReady) {
-    Path confDir = settings.value(SettingsTable.CONF_DIR);
+  static void await(
+      Settings settings, RunningAgent agent, LongPredicate isAgent, BooleanSupplier isReady) {
     Instant end = Instant.now().plus(START);
     try {
       while (Instant.now().isBefore(end)) {
-        long pid = pid(confDir, ChangeLogger.STATUS_FILE);
+        long pid = pid(agent, ChangeLogger.STATUS_FILE);
         if (isAgent.test(pid)) {
           end =
               ProcessHandle.of(pid)
                   .flatMap(process -> process.info().startInstant())
                   .orElse(Instant.EPOCH)
                   .plus(START);
-          if (pid(confDir, ProblemList.STATUS_FILE) == pid && isReady.getAsBoolean()) {
+          if (pid(agent, ProblemList.STATUS_FILE) == pid && isReady.getAsBoolean()) {
             return;
           }
         } else if (!isStarting(settings)
@@ -78,17 +75,8 @@ public final class StartingAgent {
                     && arguments.stream().anyMatch(one -> places.stream().anyMatch(one::endsWith)));
   }
 
-  /** Returns the process that has written a status file; -1 without one. */
-  static long pid(Path confDir, String name) {
-    try {
-      return new FileStore(Clock.systemUTC(), notice -> {})
-          .read(confDir.resolve(OwnFile.FOLDER).resolve(name), MAX_BYTES)
-          .map(JsonValue::parse)
-          .flatMap(status -> status.member("pid"))
-          .map(JsonValue::asLong)
-          .orElse(-1L);
-    } catch (StoreException | JsonException e) {
-      return -1; // The command doctor reports it.
-    }
+  /** Returns the process that a status is of; -1 without one. */
+  static long pid(RunningAgent agent, String name) {
+    return agent.status(name, -1L, status -> status.required("pid").asLong());
   }
 }

@@ -4,10 +4,9 @@ import io.github.serfhandler.app.handlers.Handlers;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.wiring.ClusterReport;
+import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.discovery.ChangeLogger;
-import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.OwnFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
@@ -16,7 +15,6 @@ import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.util.Names;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongPredicate;
@@ -24,9 +22,8 @@ import java.util.function.LongPredicate;
 /** Shows the state of the resident agent, and the problems that it and other nodes have found. */
 final class StatusChecks {
   private static final String SUBJECT = "resident agent";
-  private static final int MAX_BYTES = 1024 * 1024;
 
-  private final Path confDir;
+  private final RunningAgent resident;
   private final LongPredicate isAlive;
   private final Findings found;
 
@@ -34,23 +31,20 @@ final class StatusChecks {
    * Creates the checks; {@code isAlive} returns whether this process exists and an agent uses the
    * directory.
    */
-  StatusChecks(Path confDir, LongPredicate isAlive, Findings found) {
-    this.confDir = confDir;
+  StatusChecks(RunningAgent resident, LongPredicate isAlive, Findings found) {
+    this.resident = resident;
     this.isAlive = isAlive;
     this.found = found;
   }
 
-  /** Reads a status file; empty if it is missing or cannot be read. */
+  /** Returns a status; empty if it is missing or cannot be read. */
   private Optional<JsonValue> read(String name) {
-    Path file = confDir.resolve(OwnFile.FOLDER).resolve(name);
     try {
-      return new FileStore(Clock.systemUTC(), notice -> {})
-          .read(file, MAX_BYTES)
-          .map(JsonValue::parse);
+      return resident.status(name);
     } catch (StoreException e) {
       found.warn(SUBJECT, String.valueOf(e.getMessage()), "");
     } catch (JsonException e) {
-      found.warn(SUBJECT, file + " cannot be read: " + e.getMessage(), "delete it");
+      found.warn(SUBJECT, resident.file(name) + " cannot be read: " + e.getMessage(), "delete it");
     }
     return Optional.empty();
   }
@@ -103,7 +97,7 @@ final class StatusChecks {
 
   /** Shows whether the resident agent handles events that another process handles, too. */
   void handlers(Settings settings, AgentStats agent) {
-    if (isAlive.test(StartingAgent.pid(confDir, ChangeLogger.STATUS_FILE))) {
+    if (isAlive.test(StartingAgent.pid(resident, ChangeLogger.STATUS_FILE))) {
       Handlers.twice(settings, agent).ifPresent(text -> found.warn("handlers", text, ""));
     }
   }
@@ -114,12 +108,12 @@ final class StatusChecks {
    * @param self the name of this node; empty if its Serf agent does not answer
    */
   void problems(Settings settings, Optional<String> self) {
-    long pid = StartingAgent.pid(confDir, ChangeLogger.STATUS_FILE);
+    long pid = StartingAgent.pid(resident, ChangeLogger.STATUS_FILE);
     boolean isResident = isAlive.test(pid);
     List<Problem> problems = List.of();
     if (self.isPresent()) {
-      problems = ClusterReport.read(settings, isResident).problems();
-    } else if (isResident && StartingAgent.pid(confDir, ProblemList.STATUS_FILE) == pid) {
+      problems = ClusterReport.read(settings, resident, isResident, Optional.empty()).problems();
+    } else if (isResident && StartingAgent.pid(resident, ProblemList.STATUS_FILE) == pid) {
       problems = read(ProblemList.STATUS_FILE).map(ProblemList::parse).orElse(List.of());
     }
     problems.forEach(problem -> add(problem, self.orElse("")));

@@ -40,6 +40,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +82,7 @@ final class ApiService implements PortService {
    * @param problems what the dashboard shows
    * @param watch asks other nodes
    * @param work what this process does, for the dashboard
+   * @param statuses see {@link CommandRoutes#add}
    * @param latest returns the last snapshot; null before the first
    * @param publisher returns who publishes keys; null while nobody can
    * @param agent connects to the Serf agent; the caller closes the client
@@ -94,6 +96,7 @@ final class ApiService implements PortService {
       ProblemList problems,
       FleetWatch watch,
       Supplier<LocalWork> work,
+      UnaryOperator<String> statuses,
       Supplier<@Nullable Snapshot> latest,
       Supplier<@Nullable LocalPublisher> publisher,
       Supplier<SerfClient> agent)
@@ -144,7 +147,7 @@ final class ApiService implements PortService {
         .get(SettingsTable.API_SOCKET)
         .ifPresent(path -> server.socket(path, settings.value(SettingsTable.API_ALLOW)));
     if (server.hasSocket()) {
-      CommandRoutes.add(server, services);
+      CommandRoutes.add(server, services, statuses);
     }
     MonitoringRoutes.add(server, metrics);
     api.addTo(server);

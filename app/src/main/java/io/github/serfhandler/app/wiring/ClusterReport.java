@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.supplyAsync;
 
 import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
@@ -13,8 +12,6 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.RolloutProgress;
-import io.github.serfhandler.files.OwnFile;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.fleet.ClusterProblems;
 import io.github.serfhandler.fleet.ClusterProblems.Evidence;
 import io.github.serfhandler.fleet.FleetQuery;
@@ -27,14 +24,10 @@ import io.github.serfhandler.fleet.SerfOnlyNodes;
 import io.github.serfhandler.fleet.StatusQuery;
 import io.github.serfhandler.fleet.UsesQuery;
 import io.github.serfhandler.health.DownReasons;
-import io.github.serfhandler.json.JsonException;
-import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemList;
-import java.nio.file.Path;
 import java.time.Clock;
-import java.time.DateTimeException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -43,7 +36,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -65,8 +57,6 @@ public record ClusterReport(
     int handlers,
     List<RolloutProgress> rollouts,
     FleetUses uses) {
-  private static final int MAX_BYTES = 64 * 1024 * 1024;
-
   public ClusterReport {
     problems = List.copyOf(problems);
     rollouts = List.copyOf(rollouts);
@@ -83,29 +73,20 @@ public record ClusterReport(
   }
 
   /**
-   * Asks all who know something.
-   *
-   * @param isResident whether a resident agent runs here with these settings
-   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not answer
-   */
-  public static ClusterReport read(Settings settings, boolean isResident) {
-    return read(settings, isResident, Optional.empty());
-  }
-
-  /**
    * Asks all who know something, and has the users of services connect to them.
    *
+   * @param isResident whether the agent runs
    * @param proof how old their connections may be; empty for any age
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not answer
    */
   public static ClusterReport read(
-      Settings settings, boolean isResident, Optional<Duration> proof) {
+      Settings settings, RunningAgent agent, boolean isResident, Optional<Duration> proof) {
     Clock clock = Clock.systemUTC();
     ProblemList list = new ProblemList(clock);
     List<Problem> saved =
         !isResident
             ? List.of()
-            : saved(
-                settings,
+            : agent.status(
                 ProblemList.STATUS_FILE,
                 List.of(),
                 file -> {
@@ -196,21 +177,7 @@ public record ClusterReport(
 
   /** Returns the nodes that the resident agent of this node knows; none if it has saved none. */
   public static KnownNodes knownNodes(Settings settings) {
-    return saved(settings, KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse);
-  }
-
-  /** Returns what the resident agent has saved, as far as this user can read it. */
-  private static <T> T saved(
-      Settings settings, String name, T missing, Function<JsonValue, T> parser) {
-    Path file = settings.value(SettingsTable.CONF_DIR).resolve(OwnFile.FOLDER).resolve(name);
-    try {
-      return Wiring.store(notice -> {})
-          .read(file, MAX_BYTES)
-          .map(bytes -> parser.apply(JsonValue.parse(bytes)))
-          .orElse(missing);
-    } catch (StoreException | JsonException | IllegalArgumentException | DateTimeException e) {
-      return missing; // The agent reports it, and writes it again.
-    }
+    return new RunningAgent(settings).saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse);
   }
 
   /** Asks why instances are out of service, while the caller goes on. */
@@ -241,8 +208,8 @@ public record ClusterReport(
   }
 
   /**
-   * Returns what the resident agent says of this node. Its file has the whole texts, but may be
-   * old: it cannot write to a full disk.
+   * Returns what the resident agent says of this node. Its status has the whole texts, but is old
+   * if it comes from the file, and the disk is full.
    *
    * @param answer null if it has not answered
    */

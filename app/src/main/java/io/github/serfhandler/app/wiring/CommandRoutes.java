@@ -13,6 +13,7 @@ import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * What {@code agent} answers the commands of its machine at {@code api.socket}. Stateless.
@@ -22,8 +23,11 @@ import java.util.function.Function;
  * these routes are no promised interface; to change one, give it another path.
  */
 public final class CommandRoutes {
-  /** Returns what the status file of the services would have now. */
-  public static final String SERVICES = "/command/services";
+  /** Returns what a status file should have now. */
+  public static final String STATUS = "/command/status";
+
+  /** The member of that request with the name of the file. */
+  public static final String NAME = "name";
 
   /** Carries out a {@link DrainOrder}. */
   public static final String DRAIN = "/command/drain";
@@ -39,15 +43,26 @@ public final class CommandRoutes {
 
   private CommandRoutes() {}
 
-  /** Adds the routes to a server that has a socket. */
-  public static void add(HttpServer server, LocalServices services) {
-    server.route("PUT", SERVICES, answer(services, json -> services.status(/* hasValues= */ true)));
+  /**
+   * Adds the routes to a server that has a socket.
+   *
+   * @param statuses returns the text of a status file by its name; empty if it has none
+   */
+  public static void add(
+      HttpServer server, LocalServices services, UnaryOperator<String> statuses) {
     server.route(
-        "PUT",
-        DRAIN,
-        answer(services, json -> DrainOrder.of(json).applyTo(services).json().compact()));
+        "PUT", STATUS, answer(services, json -> statuses.apply(json.required(NAME).asText())));
+    server.route("PUT", DRAIN, answer(services, json -> drain(json, services)));
   }
 
+  private static String drain(JsonValue json, LocalServices services) {
+    synchronized (services) { // The wait for it counts, too.
+      boolean isLate = System.currentTimeMillis() > json.required(UNTIL).asLong();
+      return isLate ? "" : DrainOrder.of(json).applyTo(services).json().compact();
+    }
+  }
+
+  /** Returns a route whose work returns its answer; an empty one if it has none now. */
   private static RequestHandler answer(LocalServices services, Function<JsonValue, String> work) {
     return request -> {
       if (!request.sender().trusted() || request.sender().byToken()) {
@@ -55,13 +70,12 @@ public final class CommandRoutes {
       }
       try {
         JsonValue json = JsonValue.parse(request.body());
-        synchronized (services) {
-          if (!services.isCurrentFor(Path.of(json.required(CONF_DIR).asText()))
-              || System.currentTimeMillis() > json.required(UNTIL).asLong()) {
-            throw new HttpException(409, "too early, too late, or for another directory");
-          }
-          return ServerResponse.of("application/json", work.apply(json).getBytes(UTF_8)).now();
+        Path confDir = Path.of(json.required(CONF_DIR).asText());
+        String answer = services.isCurrentFor(confDir) ? work.apply(json) : "";
+        if (answer.isEmpty()) {
+          throw new HttpException(409, "too early, too late, or for another directory");
         }
+        return ServerResponse.of("application/json", answer.getBytes(UTF_8)).now();
       } catch (IllegalArgumentException | JsonException | IOException e) {
         throw new HttpException(400, String.valueOf(e.getMessage()));
       }

@@ -22,6 +22,8 @@ import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +56,7 @@ public final class NetworkServices implements FollowListener, Replica.Listener, 
   private volatile @Nullable Snapshot latest;
   private volatile @Nullable LocalPublisher publisher;
   private volatile LocalWork work = LocalWork.NONE;
+  private volatile Map<String, Supplier<String>> statuses = Map.of();
 
   /**
    * Creates one without open ports.
@@ -84,6 +87,11 @@ public final class NetworkServices implements FollowListener, Replica.Listener, 
   /** Sets what the dashboard shows of this process. */
   public void work(LocalWork next) {
     work = next;
+  }
+
+  /** Sets who tells commands what the status files should have now, by their names. */
+  public void statuses(Map<String, Supplier<String>> next) {
+    statuses = next;
   }
 
   /** Opens and closes ports as the settings say, soon and on another thread. */
@@ -214,6 +222,7 @@ public final class NetworkServices implements FollowListener, Replica.Listener, 
                   problems,
                   fleet,
                   () -> work,
+                  name -> statuses.getOrDefault(name, () -> "").get(),
                   () -> latest,
                   () -> publisher,
                   () -> Wiring.client(settings))

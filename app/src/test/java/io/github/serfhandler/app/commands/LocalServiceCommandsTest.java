@@ -163,7 +163,10 @@ class LocalServiceCommandsTest {
         new HttpServer(
             new HttpServer.Options(new InetSocketAddress("127.0.0.1", 0), Optional.of("t"), 1000),
             System.getLogger("test"));
-    CommandRoutes.add(server.socket(conf.resolve("api.sock"), List.of()), services);
+    CommandRoutes.add(
+        server.socket(conf.resolve("api.sock"), List.of()),
+        services,
+        name -> name.equals("checks.json") ? services.status(/* hasValues= */ true) : "");
     server.openSocket();
     Files.writeString(conf.resolve("socket.yml"), "api.socket: " + conf.resolve("api.sock"));
     return server;
@@ -261,7 +264,7 @@ class LocalServiceCommandsTest {
       assertThat(told.status()).as(told.toString()).isZero();
       assertThat(told.err()).contains("only until serf-handler restarts", "drained.json");
       assertThat(services.services().get(0).drained()).isTrue();
-      assertThat(server.requests()).isEqualTo(1);
+      assertThat(server.requests()).as("whose directory it is, and the order").isEqualTo(2);
     }
     Run alone = withSocket("drain", "My App");
     assertThat(alone.status()).as(alone.toString()).isEqualTo(1);
@@ -275,7 +278,7 @@ class LocalServiceCommandsTest {
         HttpServer server = socket(services)) {
       assertThat(lock).isNotNull();
       assertThat(withSocket("drain", "--timeout=1s").err()).isEqualTo("shop/web:80 drained\n");
-      assertThat(server.requests()).isEqualTo(1);
+      assertThat(server.requests()).as("whose directory it is, and the order").isEqualTo(2);
       assertThat(services.isNodeDrained()).isFalse();
     }
   }

@@ -4,14 +4,24 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.app.wiring.CommandRoutes;
+import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.health.LocalServices;
+import io.github.serfhandler.health.ServiceTags;
+import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.Records;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -125,6 +135,44 @@ class WhyCommandTest {
     Files.delete(conf.resolve("web.conf"));
     assertThat(out("why shop/web", 1))
         .startsWith("shop/web: 0 of 2 in use on this node\n\nshop/web:80 on web1 ");
+  }
+
+  /** As on a full disk, where the status file keeps its last text. */
+  @Test
+  void tellsWhatTheAgentKnowsNowAndNotWhatItsFileSays() throws Exception {
+    assertThat(run("members").status()).isZero();
+    members("shop/web:81");
+    String status =
+        """
+        {"groups": [{"problem": "", "files": [{"path": "%s", "reason": "%s"}]}]}
+        """;
+    Path file = conf.resolve("web.conf");
+    Files.writeString(conf.resolve(".serf-handler/files.json"), status.formatted(file, "old news"));
+    LocalServices services = new LocalServices(Clock.systemUTC());
+    services.open(Wiring.store(notice -> {}), conf);
+    services.adopt(new ServiceTags(Map.of()));
+    Path socket = conf.resolve("api.sock");
+    String why = "why shop/web web2 --api-socket=" + socket;
+    try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false)) {
+      assertThat(lock).isNotNull();
+      try (HttpServer earlier = server(socket)) {
+        earlier.openSocket();
+        assertThat(out(why, 1)).as("an earlier version has no such route").contains("old news");
+        assertThat(earlier.requests()).isEqualTo(1);
+      }
+      try (HttpServer server = server(socket)) {
+        CommandRoutes.add(server, services, name -> status.formatted(file, "no space left"));
+        server.openSocket();
+        assertThat(out(why, 1)).contains("no space left").doesNotContain("old news");
+      }
+    }
+  }
+
+  private static HttpServer server(Path socket) {
+    InetSocketAddress port = new InetSocketAddress("127.0.0.1", 0);
+    return new HttpServer(
+            new HttpServer.Options(port, Optional.empty(), 1000), System.getLogger("test"))
+        .socket(socket, List.of());
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.github.serfhandler.app.doctor.Findings.Check;
 import io.github.serfhandler.app.settings.FileRights;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
+import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.AgentStats;
@@ -510,9 +511,9 @@ class ChecksTest {
       AtomicInteger looks = new AtomicInteger();
       BooleanSupplier isReady = () -> looks.incrementAndGet() == 3;
       Settings settings = SettingsLoader.load(Map.of(), Map.of("--conf-dir", directory.toString()));
-      StartingAgent.await(settings, pid -> false, isReady);
+      StartingAgent.await(settings, resident(), pid -> false, isReady);
       assertThat(looks).hasValue(0);
-      StartingAgent.await(settings, pid -> true, isReady);
+      StartingAgent.await(settings, resident(), pid -> true, isReady);
       assertThat(looks).hasValue(3);
     } finally {
       started.destroy();
@@ -574,7 +575,12 @@ class ChecksTest {
   }
 
   private List<Check> status(LongPredicate isAlive, Consumer<StatusChecks> check) {
-    return found(found -> check.accept(new StatusChecks(directory, isAlive, found)));
+    return found(found -> check.accept(new StatusChecks(resident(), isAlive, found)));
+  }
+
+  private RunningAgent resident() {
+    return new RunningAgent(
+        SettingsLoader.load(Map.of(), Map.of("--conf-dir", directory.toString())));
   }
 
   private String clock(Instant now) {
