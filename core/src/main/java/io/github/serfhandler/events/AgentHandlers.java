@@ -1,6 +1,5 @@
 package io.github.serfhandler.events;
 
-import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
@@ -46,7 +45,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -109,12 +107,8 @@ public final class AgentHandlers implements FollowListener, AutoCloseable {
   /** When a stop no longer waits for handlers, as of {@link System#nanoTime}; null before it. */
   private @Nullable Long stopTime;
 
-  /** See {@link #answerQueries}; null if another process answers. */
-  private volatile @Nullable Function<UseQuery, String> pendingFiles;
-
-  private volatile Supplier<byte[]> downReasons = () -> new byte[0];
-  private volatile Function<String, byte[]> nodeStatus = asker -> new byte[0];
-  private volatile Function<QueryEvent, byte[]> reached = query -> new byte[0];
+  /** See {@link #answerQueries}. */
+  private volatile NodeQueries queries = NodeQueries.SILENT;
 
   /** The last user event with a script, which may change the role; null before the first. */
   private volatile @Nullable Delivery lastScript;
@@ -206,10 +200,8 @@ public final class AgentHandlers implements FollowListener, AutoCloseable {
       Supplier<byte[]> reasons,
       Function<String, byte[]> status,
       Function<QueryEvent, byte[]> reach) {
-    pendingFiles = pending;
-    downReasons = reasons;
-    nodeStatus = status;
-    reached = reach;
+    queries =
+        new NodeQueries((pass, query) -> pending(pass, query, pending), reasons, status, reach);
   }
 
   private String pending(PassResult pass, UseQuery query, Function<UseQuery, String> files) {
@@ -253,7 +245,7 @@ public final class AgentHandlers implements FollowListener, AutoCloseable {
   /** Adds a user event or a query to the queues of the handlers that want it. */
   void deliver(SerfEvent event, Delivery.Responder responder) {
     if (event instanceof QueryEvent query && NodeQueries.contains(query)) {
-      Payload answer = Payload.of(NodeQueries.answer(query, node, log));
+      Payload answer = Payload.of(queries.answer(query, node.pass, log));
       if (!answer.isEmpty()) {
         responder.send(query, answer, "agent");
       }
@@ -546,7 +538,7 @@ public final class AgentHandlers implements FollowListener, AutoCloseable {
   }
 
   /** The node as the latest pass of discovery has found it. Thread-safe. */
-  private final class LiveNode implements LocalNode, NodeQueries.Knowledge {
+  private final class LiveNode implements LocalNode {
     private volatile PassResult pass = PassResult.NONE;
 
     @Override
@@ -584,37 +576,6 @@ public final class AgentHandlers implements FollowListener, AutoCloseable {
     @Override
     public void log(Level level, String text) {
       log.log(level, text);
-    }
-
-    @Override
-    public Catalog catalog() {
-      return pass.snapshot().catalog();
-    }
-
-    @Override
-    public Optional<PassResult> files() {
-      return pendingFiles == null ? Optional.empty() : Optional.of(pass);
-    }
-
-    @Override
-    public String pending(PassResult files, UseQuery query) {
-      Function<UseQuery, String> others = pendingFiles;
-      return others == null ? "" : AgentHandlers.this.pending(files, query, others);
-    }
-
-    @Override
-    public byte[] downReasons() {
-      return downReasons.get();
-    }
-
-    @Override
-    public byte[] status(String asker) {
-      return nodeStatus.apply(asker);
-    }
-
-    @Override
-    public byte[] others(QueryEvent query) {
-      return reached.apply(query);
     }
   }
 

@@ -2,7 +2,6 @@ package io.github.serfhandler.events;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.EventStream;
 import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.SafeText;
@@ -20,11 +19,15 @@ import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.record.DirectMessages;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The queries that the nodes of serf-handler send each other. No handler receives them. Stateless.
+ * The queries that the nodes of serf-handler send each other. No handler receives them.
+ * Thread-safe.
  *
  * <ul>
  *   <li>{@link UseQuery}: does this node still use a service?
@@ -36,8 +39,9 @@ import java.util.Set;
  *   <li>{@link EventStream#END_QUERY} and {@link DirectMessages}: need no answer
  * </ul>
  */
-public final class NodeQueries {
+final class NodeQueries {
   private static final int MAX_ANSWER = 300;
+  private static final byte[] NO_ANSWER = {};
 
   private static final Set<String> NAMES =
       Set.of(
@@ -51,55 +55,59 @@ public final class NodeQueries {
           EventStream.END_QUERY,
           DirectMessages.NAME);
 
-  private NodeQueries() {}
+  /** For a node for which another process answers. */
+  static final NodeQueries SILENT =
+      new NodeQueries(null, () -> NO_ANSWER, asker -> NO_ANSWER, query -> NO_ANSWER);
 
-  /** What a node knows. */
-  public interface Knowledge {
-    /** Returns the members. */
-    Catalog catalog();
+  private final @Nullable BiFunction<PassResult, UseQuery, String> pending;
+  private final Supplier<byte[]> downReasons;
+  private final Function<String, byte[]> status;
+  private final Function<QueryEvent, byte[]> others;
 
-    /** Returns the last update of the files; empty if another process answers for this node. */
-    Optional<PassResult> files();
-
-    /** Returns why a file or program may be older than {@link #files}; empty if none is. */
-    String pending(PassResult files, UseQuery query);
-
-    /** Returns the answer to {@link DownReasons#QUERY}; empty for none. */
-    byte[] downReasons();
-
-    /** Returns the answer to {@link NodeStatus#QUERY} of a node; empty for none. */
-    byte[] status(String asker);
-
-    /** Returns the answer to a query about what this node sees of others; empty for none. */
-    byte[] others(QueryEvent query);
+  /**
+   * See {@link AgentHandlers#answerQueries}.
+   *
+   * @param pending returns why a file or program may be older than a pass; null for no answer
+   */
+  NodeQueries(
+      @Nullable BiFunction<PassResult, UseQuery, String> pending,
+      Supplier<byte[]> downReasons,
+      Function<String, byte[]> status,
+      Function<QueryEvent, byte[]> others) {
+    this.pending = pending;
+    this.downReasons = downReasons;
+    this.status = status;
+    this.others = others;
   }
 
   /** Returns whether an event is one of these queries. */
-  public static boolean contains(SerfEvent event) {
+  static boolean contains(SerfEvent event) {
     return event instanceof QueryEvent query && NAMES.contains(query.name());
   }
 
-  /** Returns the answer to one of these queries; empty for none. */
-  public static byte[] answer(QueryEvent query, Knowledge node, Logger log) {
+  /** Returns the answer to one of these queries after a pass of discovery; empty for none. */
+  byte[] answer(QueryEvent query, PassResult pass, Logger log) {
     try {
       return switch (query.name()) {
-        case UseQuery.NAME -> use(UseQuery.parse(query.payload().bytes()), node);
-        case NodeStatus.QUERY -> node.status(query.payload().text());
-        case FleetUses.QUERY, ReachQuery.NAME, SerfOnlyNodes.QUERY -> node.others(query);
-        case DownReasons.QUERY -> node.downReasons();
-        case FailedMembers.QUERY -> FailedMembers.of(node.catalog()).payload();
-        default -> new byte[0];
+        case UseQuery.NAME -> use(UseQuery.parse(query.payload().bytes()), pass);
+        case NodeStatus.QUERY -> status.apply(query.payload().text());
+        case FleetUses.QUERY, ReachQuery.NAME, SerfOnlyNodes.QUERY -> others.apply(query);
+        case DownReasons.QUERY -> downReasons.get();
+        case FailedMembers.QUERY -> FailedMembers.of(pass.snapshot().catalog()).payload();
+        default -> NO_ANSWER;
       };
     } catch (JsonException e) {
       log.log(Level.DEBUG, "ignoring an invalid " + Messages.of(query) + ": " + e.getMessage());
-      return new byte[0];
+      return NO_ANSWER;
     }
   }
 
-  private static byte[] use(UseQuery use, Knowledge node) {
-    return node.files()
-        .map(files -> use.answer(files.snapshot(), () -> node.pending(files, use)))
-        .map(answer -> SafeText.shorten(answer, MAX_ANSWER).getBytes(UTF_8))
-        .orElse(new byte[0]);
+  private byte[] use(UseQuery use, PassResult pass) {
+    BiFunction<PassResult, UseQuery, String> files = pending;
+    if (files == null) {
+      return NO_ANSWER;
+    }
+    String answer = use.answer(pass.snapshot(), () -> files.apply(pass, use));
+    return SafeText.shorten(answer, MAX_ANSWER).getBytes(UTF_8);
   }
 }
