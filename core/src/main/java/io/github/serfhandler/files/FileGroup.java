@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * runs. What fails is repeated after 1 s, 2 s and so on, up to 1 min, and with the next change.
  */
 final class FileGroup {
-  /** For files; {@code ChangeCommand} has the one for commands. */
+  /** For files; {@link GroupCommand} has the one for commands. */
   private static final Duration MAX_RETRY = Duration.ofMinutes(1);
 
   /** How long a pass waits for files without programs; a slower one is not waited for again. */

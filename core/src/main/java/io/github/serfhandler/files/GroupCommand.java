@@ -3,7 +3,6 @@ package io.github.serfhandler.files;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.TimeSlot;
-import io.github.serfhandler.exec.ChangeCommand;
 import io.github.serfhandler.exec.LastFailure;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramResult;
@@ -44,11 +43,24 @@ import org.jspecify.annotations.Nullable;
  *       unless the nodes get the change one after the other</td></tr>
  *   <tr><td>a file changes while it runs</td><td>the file is replaced at once, and it runs
  *       again</td></tr>
- *   <tr><td>it fails, or takes long</td><td>see {@link ChangeCommand}</td></tr>
+ *   <tr><td>it fails</td><td>one warning; it runs again after 1 s, 2 s, up to 1 min, and with the
+ *       next change</td></tr>
+ *   <tr><td>it exceeds its timeout</td><td>a line in the log; it goes on, but new settings do not
+ *       wait for it any more</td></tr>
+ *   <tr><td>it exceeds that by {@link #GRACE}</td><td>it is ended, and has failed</td></tr>
  *   <tr><td>this process ends before it has succeeded</td><td>it runs at the next start</td></tr>
  * </table>
+ *
+ * <p>A command may restart an application and wait until that is healthy. To end and repeat it
+ * would stop the application again and again. So the timeout decides how long others wait for the
+ * command, and not how long it may run.
  */
 final class GroupCommand {
+  /** How long a command may exceed its timeout. */
+  static final Duration GRACE = Duration.ofMinutes(5);
+
+  private static final Duration MAX_RETRY = Duration.ofMinutes(1);
+
   /** A file that is updated wakes the command at once; this is for a wait that has another end. */
   private static final long LOOK_AGAIN = Duration.ofSeconds(5).toNanos();
 
@@ -65,6 +77,7 @@ final class GroupCommand {
   private static final Duration BETWEEN_RESTARTS = Duration.ofSeconds(3);
 
   private final FileGroup.Context context;
+  private final WorkerThread worker;
   private final List<FileSpec> specs;
   private final @Nullable FollowUp followUp;
   private final BooleanSupplier filesWillChange;
@@ -73,7 +86,6 @@ final class GroupCommand {
   private final ReloadMarkers markers;
   private final RetrySchedule schedule;
   private final LastFailure problem;
-  private final ChangeCommand command;
 
   /** Whether rules have reported changes since the last step. */
   private volatile boolean reported;
@@ -91,6 +103,9 @@ final class GroupCommand {
 
   /** When the present run has begun; null if none runs. */
   private volatile @Nullable Long begun;
+
+  /** When the present run exceeds its timeout; null if none runs, or the one before has failed. */
+  private volatile @Nullable Long deadline;
 
   private volatile Run last = new Run("", Progress.DONE);
 
@@ -124,6 +139,7 @@ final class GroupCommand {
       FileGroup.Context context,
       WorkerThread worker) {
     this.context = context;
+    this.worker = worker;
     this.specs = specs;
     this.followUp = followUp;
     this.filesWillChange = filesWillChange;
@@ -139,11 +155,10 @@ final class GroupCommand {
             .max(Comparator.naturalOrder())
             .orElseThrow();
     this.markers = new ReloadMarkers(specs, context);
-    this.schedule = ChangeCommand.schedule(rules.map(FollowUp::quiet).orElse(Duration.ZERO));
+    // It runs once nothing has changed for a time, and after ten times as long in any case.
+    Duration quiet = rules.map(FollowUp::quiet).orElse(Duration.ZERO);
+    this.schedule = new RetrySchedule(quiet, quiet.multipliedBy(10), MAX_RETRY);
     this.problem = context.problem();
-    this.command =
-        new ChangeCommand(
-            toString(), context.runner(), worker, context.nanos(), problem, this::showsOutput);
     if (markers.exist()) {
       addRequest(Set.of());
       schedule.schedule(now(), Duration.ZERO);
@@ -312,7 +327,7 @@ final class GroupCommand {
       schedule.pause(now(), BETWEEN_RESTARTS);
     }
     try {
-      result = command.run(program.with(changes.variables()), changes.input(), meanwhile);
+      result = runProgram(changes, meanwhile);
       succeeded = result.succeeded();
     } finally { // Also after an error, for example no thread; the worker logs it.
       boolean hasRestarted = succeeded && !before.isEmpty() && isAwaitingDrain();
@@ -343,6 +358,36 @@ final class GroupCommand {
     return succeeded;
   }
 
+  /** Runs the program, and reports if it fails or is late. Closing the worker ends it. */
+  private ProgramResult runProgram(FollowUp.Changes changes, ProgramRunner.Meanwhile meanwhile)
+      throws InterruptedException {
+    Program command = program.with(changes.variables());
+    byte[] input = changes.input();
+    deadline = problem.isSolved() ? (Long) (now() + program.timeout().toNanos()) : null;
+    ProgramResult result;
+    try {
+      result =
+          worker.awaitProgram(
+              () -> context.runner().run(command, input, GRACE, this::reportLate, meanwhile));
+    } finally {
+      deadline = null;
+    }
+    if (!result.succeeded()) {
+      boolean hides = !showsOutput() && !result.output().isEmpty();
+      problem.report(
+          Level.WARNING,
+          this + " failed: " + result.reason(command),
+          hides ? List.of(ProgramResult.HIDDEN) : result.output());
+    }
+    return result;
+  }
+
+  private void reportLate() {
+    problem.reportLate(
+        "%s takes longer than its timeout of %s s; it may go on for %d min. Raise the timeout if that is normal"
+            .formatted(this, program.timeout().toMillis() / 1000.0, GRACE.toMinutes()));
+  }
+
   /** Forgets the reload if none is due: no file was replaced, or a running program was updated. */
   void clearIfIdle() {
     if (!schedule.isPending()) {
@@ -363,9 +408,13 @@ final class GroupCommand {
     return waitsForFile || slot == null ? LOOK_AGAIN : Math.max(0, slot - now);
   }
 
-  /** See {@link ChangeCommand#isIdle}. */
+  /**
+   * Returns whether it does not run, except one that failed before or exceeds its timeout. Any
+   * thread may ask.
+   */
   boolean isIdle() {
-    return command.isIdle();
+    Long end = deadline;
+    return end == null || now() - end >= 0;
   }
 
   /**

@@ -13,7 +13,6 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Version;
-import io.github.serfhandler.exec.ChangeCommand;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
@@ -84,7 +83,7 @@ class ChangeCommandsTest {
                 Duration grace,
                 Runnable overdue,
                 Meanwhile meanwhile) {
-              assertThat(grace).isEqualTo(ChangeCommand.GRACE);
+              assertThat(grace).isEqualTo(GroupCommand.GRACE);
               return finish(program, input);
             }
           };

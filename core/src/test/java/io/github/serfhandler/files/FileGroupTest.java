@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
-import io.github.serfhandler.exec.ChangeCommand;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
@@ -92,7 +91,7 @@ class FileGroupTest {
     FileGroupFixture fixture = new FileGroupFixture(folder, spec);
     fixture.offer("one");
     assertThat(fixture.ran()).containsExactly("reload");
-    assertThat(fixture.grace).isEqualTo(ChangeCommand.GRACE);
+    assertThat(fixture.grace).isEqualTo(GroupCommand.GRACE);
   }
 
   @Test
