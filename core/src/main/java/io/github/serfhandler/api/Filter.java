@@ -76,11 +76,7 @@ final class Filter<T> {
   }
 
   /** The same for the text of a filter. */
-  static <T> Predicate<T> parse(String text, FilterFields<T> fields) {
-    return parse(text, fields, "");
-  }
-
-  private static <T> Predicate<T> parse(String text, FilterFields<T> fields, String datacenter) {
+  static <T> Predicate<T> parse(String text, FilterFields<T> fields, String datacenter) {
     if (text.length() > MAX_LENGTH) {
       throw new HttpException(
           400,

@@ -98,11 +98,6 @@ class ConfigFiles {
     return confDir;
   }
 
-  /** Returns the directory of all records. */
-  Path records() {
-    return records;
-  }
-
   Path file(Key key) {
     return key.file(confDir);
   }

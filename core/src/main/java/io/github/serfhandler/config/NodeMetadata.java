@@ -50,11 +50,6 @@ public record NodeMetadata(
     instances = Collections.unmodifiableSortedMap(new TreeMap<>(instances));
   }
 
-  /** Creates metadata from any map. */
-  public NodeMetadata(String node, String service, Map<String, InstanceMetadata> instances) {
-    this(node, service, new TreeMap<>(instances));
-  }
-
   /** Returns the place of an instance on its node: its port, or ADDRESS:PORT as in the tag svc. */
   public static String place(@Nullable InetAddress addr, int port) {
     if (addr == null) {

@@ -3,7 +3,6 @@ package io.github.serfhandler.config;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.Node;
-import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import java.util.Collections;
@@ -24,24 +23,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PublishedMetadata {
   /** Without any. */
-  public static final PublishedMetadata NONE = new PublishedMetadata(Map.of());
+  public static final PublishedMetadata NONE = new PublishedMetadata(Map.of(), Map.of());
 
   /** By {@code PRODUCT/SERVICE}. */
   private final Map<String, SharedMetadata> shared = new HashMap<>();
 
   /** By {@code PRODUCT/SERVICE} and node. */
   private final Map<String, Map<String, NodeMetadata>> own = new HashMap<>();
-
-  /**
-   * Creates it.
-   *
-   * @param shared what all instances of a service have in common, by {@code PRODUCT/SERVICE}
-   */
-  public PublishedMetadata(Map<String, ServiceMetadata> shared) {
-    shared.forEach(
-        (service, labels) ->
-            this.shared.put(service, new SharedMetadata(new InstanceMetadata(labels), false)));
-  }
 
   /** Creates it from the contents of keys. */
   public PublishedMetadata(Map<Key, SharedMetadata> shared, Map<Key, NodeMetadata> own) {
@@ -50,25 +38,15 @@ public final class PublishedMetadata {
             this.shared.put(
                 name(key.product(), key.name().substring(SharedMetadata.KEY_PREFIX.length())),
                 content));
-    own.forEach((key, content) -> put(key.product(), content));
-  }
-
-  private void put(String product, NodeMetadata node) {
-    own.computeIfAbsent(name(product, node.service()), name -> new HashMap<>())
-        .put(node.node(), node);
+    own.forEach(
+        (key, content) ->
+            this.own
+                .computeIfAbsent(name(key.product(), content.service()), name -> new HashMap<>())
+                .put(content.node(), content));
   }
 
   private static String name(String product, String service) {
     return product + "/" + service;
-  }
-
-  /** Returns the same with what a node has published of its instances of a service. */
-  public PublishedMetadata with(String product, NodeMetadata node) {
-    PublishedMetadata copy = new PublishedMetadata(Map.of());
-    copy.shared.putAll(shared);
-    forEach(copy::put);
-    copy.put(product, node);
-    return copy;
   }
 
   /** Returns what is known about an instance. */

@@ -671,7 +671,8 @@ public final class Replica {
     } else {
       return Optional.empty();
     }
-    return Optional.of(new ConfigStatus(rows, false, status, trust.fleet(), isRolling));
+    return Optional.of(
+        new ConfigStatus(rows, false, status, trust.fleet(), isRolling, /* isEarlier= */ false));
   }
 
   private Optional<KeyStatus> status(Key key) throws InterruptedException {

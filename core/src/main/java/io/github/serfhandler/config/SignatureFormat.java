@@ -64,15 +64,8 @@ final class SignatureFormat {
   /**
    * Returns the signed bytes: a line each for the purpose, fleet, product, key, version number, and
    * the content's hash or {@code deleted}. No value can contain a line end. With the hash in place
-   * of the content, an announcement can be verified before its content is fetched.
-   */
-  static byte[] signedBytes(String fleet, Key key, Version version) {
-    return signedBytes(fleet, key, version, "");
-  }
-
-  /**
-   * Returns the signed bytes of a version that is lent and not published: with a line more, so that
-   * nobody can publish it by this signature.
+   * of the content, an announcement can be verified before its content is fetched. A version that
+   * is lent and not published has a line more, so that nobody can publish it by this signature.
    *
    * @param turn who may take it; empty for a publication
    */

@@ -85,11 +85,6 @@ public final class SigningKey {
     }
   }
 
-  /** Returns the name of the publisher. */
-  public String name() {
-    return name;
-  }
-
   /** Returns this key for updates of the fleet with this {@link FleetIdentity}. */
   public SigningKey forFleet(String identity) {
     return new SigningKey(name, key, identity);

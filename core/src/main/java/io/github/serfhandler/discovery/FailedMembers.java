@@ -6,7 +6,6 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.json.JsonArray;
-import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import java.util.ArrayList;
@@ -20,7 +19,7 @@ import java.util.List;
  * @param more whether others had no room
  */
 public record FailedMembers(List<String> names, boolean more) {
-  /** The name of the query, which has no payload. */
+  /** The name of the query, which has no payload. Only nodes of 5235e92d send it. */
   public static final String QUERY = "members_failed";
 
   private static final int MAX_BYTES = 800;
@@ -50,7 +49,7 @@ public record FailedMembers(List<String> names, boolean more) {
     return new FailedMembers(names, false);
   }
 
-  /** Returns the answer that {@link #parse} reads. */
+  /** Returns the answer to {@link #QUERY}. */
   public byte[] payload() {
     return JsonObject.builder()
         .put("failed", JsonArray.ofTexts(names))
@@ -58,17 +57,5 @@ public record FailedMembers(List<String> names, boolean more) {
         .build()
         .compact()
         .getBytes(UTF_8);
-  }
-
-  /**
-   * Reads an answer.
-   *
-   * @throws JsonException if it is not valid
-   */
-  public static FailedMembers parse(byte[] payload) {
-    JsonValue answer = JsonValue.parseMessage(payload);
-    List<String> names = new ArrayList<>();
-    answer.required("failed").asArray().forEach(name -> names.add(name.asText()));
-    return new FailedMembers(names, answer.required("more").asBoolean());
   }
 }

@@ -71,10 +71,6 @@ public record GroupStatus(
    */
   public record FileStatus(
       Path path, State state, String reason, String cause, boolean isDisputed, Contact contact) {
-    /** Creates the state of a file whose program runs, or is not known. */
-    public FileStatus(Path path, State state, String reason, String cause, boolean isDisputed) {
-      this(path, state, reason, cause, isDisputed, Contact.POSSIBLE);
-    }
 
     private boolean isStopped() {
       return contact == Contact.STOPPED;

@@ -29,11 +29,6 @@ public interface LiveUpdate {
     public Result {
       unreached = List.copyOf(unreached);
     }
-
-    /** Creates the result for a program that reaches all, or does not tell it. */
-    public Result(boolean needsReload, Optional<Duration> again, String done) {
-      this(needsReload, again, done, List.of());
-    }
   }
 
   /** Returns the live update for the file at this path. */

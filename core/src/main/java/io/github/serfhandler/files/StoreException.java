@@ -19,9 +19,6 @@ public final class StoreException extends RuntimeException {
 
   private static final long serialVersionUID = 1;
 
-  private final String operation;
-  private final transient Path path;
-
   /**
    * Explains an error of the system.
    *
@@ -29,8 +26,6 @@ public final class StoreException extends RuntimeException {
    */
   public StoreException(String operation, Path path, IOException cause) {
     super(operation + " " + path + ": " + explain(operation, path, cause), cause);
-    this.operation = operation;
-    this.path = path;
   }
 
   private static String explain(String operation, Path path, IOException e) {
@@ -73,15 +68,5 @@ public final class StoreException extends RuntimeException {
   /** Returns whether this user has no permission. */
   public boolean isDenied() {
     return getCause() instanceof AccessDeniedException;
-  }
-
-  /** Returns what failed, for example {@code cannot write}. */
-  public String operation() {
-    return operation;
-  }
-
-  /** Returns the file as the caller named it. */
-  public Path path() {
-    return path;
   }
 }

@@ -54,11 +54,6 @@ public final class ClusterProblems {
     public Evidence {
       isFailedForOthers = Map.copyOf(isFailedForOthers);
     }
-
-    /** As long as no other node was asked. */
-    public Evidence(KnownNodes known) {
-      this(DownReasons.NONE, known, Map.of());
-    }
   }
 
   /** The instances of a service. */

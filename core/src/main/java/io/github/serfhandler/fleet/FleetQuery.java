@@ -32,7 +32,7 @@ import java.util.function.BiConsumer;
  *
  * <pre>{@code
  * Answers answers = new FleetQuery(client, members).all(QueryRequest.builder("load"), expected);
- * if (answers.isComplete()) {
+ * if (answers.busy().isEmpty() && answers.silent().isEmpty()) {
  *   // Nobody else can say anything.
  * }
  * }</pre>
@@ -64,11 +64,6 @@ public final class FleetQuery {
       answers = Collections.unmodifiableSortedMap(answers);
       busy = Collections.unmodifiableSortedMap(busy);
       silent = Collections.unmodifiableSortedSet(silent);
-    }
-
-    /** Returns whether all expected nodes have answered. */
-    public boolean isComplete() {
-      return busy.isEmpty() && silent.isEmpty();
     }
 
     /** Returns these with the answers to the same question a second time. */

@@ -54,24 +54,6 @@ public record ServiceUse(
     unreached = Collections.unmodifiableSortedMap(new TreeMap<>(unreached));
   }
 
-  /** Creates one that is certain, of a service with one instance on each node. */
-  public ServiceUse(
-      String node,
-      String program,
-      String service,
-      int instances,
-      SortedMap<String, String> unreached) {
-    this(
-        node,
-        program,
-        service,
-        instances,
-        instances - unreached.size(),
-        unreached,
-        /* isGuess= */ false,
-        /* isInDoubt= */ false);
-  }
-
   /** Returns whether the node passes on the requests of others. */
   public boolean isBalancer() {
     return !program.isEmpty();

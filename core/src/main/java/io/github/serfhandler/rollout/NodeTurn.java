@@ -256,13 +256,8 @@ public final class NodeTurn {
     return new LentVersion(query.version(), query.turn(), position, query.from());
   }
 
-  /** The version of a message is in use. */
-  public void taken(TurnQuery query, long now) {
-    taken(query, /* joint= */ false, now);
-  }
-
   /**
-   * The same.
+   * The version of a message is in use.
    *
    * @param joint whether other keys got a version with the same message: then what does not work is
    *     no fault of this content, which may be tried again alone

@@ -34,6 +34,7 @@ import io.github.serfhandler.config.LentVersion;
 import io.github.serfhandler.config.MetadataFollower;
 import io.github.serfhandler.config.NodeMetadata;
 import io.github.serfhandler.config.PublishedMetadata;
+import io.github.serfhandler.config.ShopMetadata;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.fleet.ReasonQueries;
@@ -388,9 +389,7 @@ class ConsulApiTest {
             new TreeMap<>(Map.of("wan", new TaggedAddress("web.example.org", 443))),
             new Weights(10, 2),
             /* isWarning= */ true);
-    show(
-        PublishedMetadata.NONE.with(
-            "shop", new NodeMetadata("test1", "web", Map.of("8080", registered))));
+    show(new ShopMetadata().own("test1", "web", Map.of("8080", registered)).build());
     await().until(() -> json("/v1/health/state/warning").asArray().size() == 1);
     JsonValue first = json("/v1/health/service/web").asArray().elements().get(0);
     assertThat(first.required("Service"))

@@ -79,8 +79,8 @@ class FilterTest {
         "Meta.my-key == a-b and Meta[\"my-key\"] == \"a-b\"",
       })
   void matches(String expression) {
-    assertThat(Filter.parse(expression, FIELDS)).accepts(WEB);
-    assertThat(Filter.parse("not (" + expression + ")", FIELDS)).rejects(WEB);
+    assertThat(Filter.parse(expression, FIELDS, "")).accepts(WEB);
+    assertThat(Filter.parse("not (" + expression + ")", FIELDS, "")).rejects(WEB);
   }
 
   @ParameterizedTest
@@ -112,7 +112,7 @@ class FilterTest {
         "Name == web or 😀 | 16: expected a field, found \"😀\"",
       })
   void saysWhereAnExpressionIsInvalid(String expression, String problem) {
-    assertThatThrownBy(() -> Filter.parse(expression, FIELDS))
+    assertThatThrownBy(() -> Filter.parse(expression, FIELDS, ""))
         .isInstanceOf(HttpException.class)
         .hasMessageStartingWith("invalid filter at character " + problem)
         .extracting("status")
@@ -123,14 +123,14 @@ class FilterTest {
   void rejectsLongAndDeepExpressions() {
     String or = " or Name == web";
     String longest = "Name == db" + or.repeat((Filter.MAX_LENGTH - 10) / or.length());
-    assertThat(Filter.parse(longest, FIELDS)).accepts(WEB);
-    assertThatThrownBy(() -> Filter.parse(longest + or, FIELDS))
+    assertThat(Filter.parse(longest, FIELDS, "")).accepts(WEB);
+    assertThatThrownBy(() -> Filter.parse(longest + or, FIELDS, ""))
         .hasMessageContaining("at most 4096 are possible");
     int depth = Filter.MAX_DEPTH - 1;
     String deepest = "(".repeat(depth) + "Name == web" + ")".repeat(depth);
-    assertThat(Filter.parse(deepest, FIELDS)).accepts(WEB);
+    assertThat(Filter.parse(deepest, FIELDS, "")).accepts(WEB);
     for (String more : List.of("(" + deepest + ")", "(".repeat(2000), "not ".repeat(1000))) {
-      assertThatThrownBy(() -> Filter.parse(more, FIELDS))
+      assertThatThrownBy(() -> Filter.parse(more, FIELDS, ""))
           .hasMessageContaining("more than 50 brackets");
     }
   }
@@ -141,7 +141,7 @@ class FilterTest {
         new Service("a".repeat(5000) + "!", 0, List.of(), Map.of(), List.of(), Map.of());
     String fast = " or Name matches `a{4000}.*b`"; // Many of them take as long as a slow one.
     for (String text : List.of("Name matches `.*.*.*.*x$`", "Name == b" + fast.repeat(130))) {
-      Predicate<Service> filter = Filter.parse(text, FIELDS);
+      Predicate<Service> filter = Filter.parse(text, FIELDS, "");
       assertThatThrownBy(() -> filter.test(service))
           .isInstanceOf(HttpException.class)
           .hasMessageContaining("take too long; use simpler ones");

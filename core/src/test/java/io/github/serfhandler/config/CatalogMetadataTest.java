@@ -29,8 +29,7 @@ class CatalogMetadataTest {
   }
 
   private static PublishedMetadata ofNodeA(InstanceMetadata metadata) {
-    return PublishedMetadata.NONE.with(
-        "shop", new NodeMetadata("a", "web", Map.of("80", metadata)));
+    return new ShopMetadata().own("a", "web", Map.of("80", metadata)).build();
   }
 
   private static List<ServiceRegistration> services(Catalog catalog) {

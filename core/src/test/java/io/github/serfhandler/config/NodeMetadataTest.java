@@ -48,7 +48,8 @@ class NodeMetadataTest {
             new Weights(10, 1),
             /* isWarning= */ true);
     NodeMetadata node =
-        new NodeMetadata("db1", "db", Map.of("5432", all, "[::1]:1", InstanceMetadata.NONE));
+        new NodeMetadata(
+            "db1", "db", new TreeMap<>(Map.of("5432", all, "[::1]:1", InstanceMetadata.NONE)));
     assertThat(NodeMetadata.of(KEY, node.content())).contains(node);
     assertThat(NodeMetadata.isKey(KEY.name())).isTrue();
     assertThat(NodeMetadata.isKey("service.node.web")).isFalse();
@@ -106,11 +107,10 @@ class NodeMetadataTest {
   @Test
   void knowsAnInstanceByItsAddressOrThatOfItsNode() throws Exception {
     PublishedMetadata published =
-        new PublishedMetadata(Map.of("shop/db", new ServiceMetadata(List.of("common"), Map.of())))
-            .with(
-                "shop",
-                new NodeMetadata(
-                    "db1", "db", Map.of("1", tags("node"), "10.0.0.9:1", tags("own"))));
+        new ShopMetadata()
+            .shared("db", new ServiceMetadata(List.of("common"), Map.of()))
+            .own("db1", "db", Map.of("1", tags("node"), "10.0.0.9:1", tags("own")))
+            .build();
     Catalog catalog =
         Catalog.of(
             List.of(

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.Member;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonValue;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -19,7 +21,9 @@ class FailedMembersTest {
     FailedMembers many = FailedMembers.of(Catalog.of(members));
     assertThat(many.more()).isTrue();
     assertThat(many.payload()).hasSizeBetween(600, 900);
-    assertThat(FailedMembers.parse(many.payload())).isEqualTo(many);
+    JsonValue answer = JsonValue.parseMessage(many.payload());
+    assertThat(answer.required("failed")).isEqualTo(JsonArray.ofTexts(many.names()));
+    assertThat(answer.required("more").asBoolean()).isTrue();
 
     FailedMembers one = FailedMembers.of(Catalog.of(List.of(member("a", ALIVE), members.get(0))));
     assertThat(one.names()).containsExactly("\u00fcber\n0");

@@ -13,8 +13,8 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.config.CatalogMetadata;
-import io.github.serfhandler.config.NodeMetadata;
 import io.github.serfhandler.config.PublishedMetadata;
+import io.github.serfhandler.config.ShopMetadata;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -88,8 +88,10 @@ class DnsResponseTest {
 
   private static DnsZone zone(Member... members) {
     PublishedMetadata metadata =
-        new PublishedMetadata(
-            Map.of("shop/web", tags("main", "v1.2", "x"), "shop/my_db", tags("My_Tag", "web")));
+        new ShopMetadata()
+            .shared("web", tags("main", "v1.2", "x"))
+            .shared("my_db", tags("My_Tag", "web"))
+            .build();
     return new DnsZone(snapshot(metadata, members), SETTINGS);
   }
 
@@ -242,13 +244,13 @@ class DnsResponseTest {
 
   /** Returns the records of {@code shop/web} on three nodes that have registered their weights. */
   private static DnsZone weighted(Weights first, Weights second, boolean isWarning) {
-    PublishedMetadata metadata = PublishedMetadata.NONE;
+    ShopMetadata metadata = new ShopMetadata();
     for (Map.Entry<String, Weights> node : Map.of("test0", first, "test1", second).entrySet()) {
       InstanceMetadata own =
           new InstanceMetadata(tags(node.getKey()), new TreeMap<>(), node.getValue(), isWarning);
-      metadata = metadata.with("shop", new NodeMetadata(node.getKey(), "web", Map.of("80", own)));
+      metadata = metadata.own(node.getKey(), "web", Map.of("80", own));
     }
-    return new DnsZone(snapshot(metadata, nodes(3)), SETTINGS);
+    return new DnsZone(snapshot(metadata.build(), nodes(3)), SETTINGS);
   }
 
   @Test

@@ -211,12 +211,7 @@ class FileStoreTest {
   void rejectsADirectory() throws IOException {
     Path file = Files.createDirectory(folder.resolve("f"));
     assertThatThrownBy(() -> store.write(file, bytes("x")))
-        .isInstanceOfSatisfying(
-            StoreException.class,
-            e -> {
-              assertThat(e.operation()).isEqualTo("cannot write");
-              assertThat(e.path()).isEqualTo(file);
-            })
+        .isInstanceOf(StoreException.class)
         .hasMessage("cannot write " + file + ": it is a directory; move the directory away");
     assertThat(file).isEmptyDirectory();
     assertThat(names()).containsExactly("f");

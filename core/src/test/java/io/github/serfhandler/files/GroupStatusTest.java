@@ -21,7 +21,8 @@ class GroupStatusTest {
   }
 
   private static FileStatus file(State state, String cause) {
-    return new FileStatus(Path.of("/etc/haproxy/a.cfg"), state, cause, cause, false);
+    return new FileStatus(
+        Path.of("/etc/haproxy/a.cfg"), state, cause, cause, false, GroupStatus.Contact.POSSIBLE);
   }
 
   @Test
@@ -37,7 +38,13 @@ class GroupStatusTest {
     assertThat(problems(group("a.cfg", "", file(State.WAITING, "no shop/db"))))
         .containsExactly("a.cfg waits for configuration: no shop/db");
     FileStatus disputed =
-        new FileStatus(Path.of("/etc/haproxy/a.cfg"), State.CURRENT, "", "", true);
+        new FileStatus(
+            Path.of("/etc/haproxy/a.cfg"),
+            State.CURRENT,
+            "",
+            "",
+            true,
+            GroupStatus.Contact.POSSIBLE);
     assertThat(problems(group("a.cfg", "", disputed)).get(0))
         .startsWith("another program writes a.cfg, too: /etc/haproxy/a.cfg was changed");
     assertThat(problems(group("a.cfg", "", file(State.CURRENT, "")).hanging()))

@@ -23,7 +23,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests when a running program is updated, and when it is reloaded instead. */
 class LiveUpdateTest {
-  private static final LiveUpdate.Result FINE = new LiveUpdate.Result(false, Optional.empty(), "");
+  private static final LiveUpdate.Result FINE =
+      new LiveUpdate.Result(false, Optional.empty(), "", List.of());
 
   @TempDir Path folder;
   private Path path;
@@ -73,7 +74,7 @@ class LiveUpdateTest {
   @Test
   void updatesARunningProgramAfterAReload() {
     FileGroupFixture fixture = fixture();
-    liveUpdate.standing = new LiveUpdate.Result(false, Optional.empty(), "added web1");
+    liveUpdate.standing = new LiveUpdate.Result(false, Optional.empty(), "added web1", List.of());
     fixture.offer("0");
     assertThat(liveUpdate.calls()).containsExactly("0");
     assertThat(fixture.ran()).isEmpty();
@@ -104,7 +105,7 @@ class LiveUpdateTest {
   @Test
   void reloadsIfAnUpdateIsNotEnough() {
     FileGroupFixture fixture = fixture();
-    liveUpdate.standing = new LiveUpdate.Result(true, Optional.empty(), "");
+    liveUpdate.standing = new LiveUpdate.Result(true, Optional.empty(), "", List.of());
     fixture.offer("0");
     assertThat(fixture.ran()).containsExactly("reload");
     liveUpdate.standing = FINE;
@@ -116,7 +117,8 @@ class LiveUpdateTest {
   @Test
   void limitsReloadsOfAProgramThatAlwaysNeedsOne() {
     FileGroupFixture fixture = fixture();
-    liveUpdate.standing = new LiveUpdate.Result(true, Optional.of(Duration.ofMillis(100)), "");
+    liveUpdate.standing =
+        new LiveUpdate.Result(true, Optional.of(Duration.ofMillis(100)), "", List.of());
     fixture.offer("0");
     fixture.pass(Duration.ofMinutes(10));
     assertThat(fixture.ran().size()).isBetween(14, 19);
@@ -126,7 +128,7 @@ class LiveUpdateTest {
   @Test
   void reportsReloadsWithoutEffect() {
     FileGroupFixture fixture = fixture();
-    liveUpdate.standing = new LiveUpdate.Result(true, Optional.empty(), "");
+    liveUpdate.standing = new LiveUpdate.Result(true, Optional.empty(), "", List.of());
     fixture.offer("0");
     fixture.pass(Duration.ofSeconds(3)); // It may be slow to start.
     assertThat(fixture.group.status().problem()).isEmpty();
@@ -252,7 +254,8 @@ class LiveUpdateTest {
   void repeatsTheUpdateOnRequest() throws IOException {
     Files.writeString(path, "0");
     FileGroupFixture fixture = fixture();
-    liveUpdate.standing = new LiveUpdate.Result(false, Optional.of(Duration.ofSeconds(2)), "");
+    liveUpdate.standing =
+        new LiveUpdate.Result(false, Optional.of(Duration.ofSeconds(2)), "", List.of());
     fixture.offer("0");
     fixture.pass(Duration.ofSeconds(7));
     assertThat(liveUpdate.calls()).hasSize(4);
@@ -264,7 +267,8 @@ class LiveUpdateTest {
   @Test
   void reportsAMissingReloadCommand() {
     FileGroupFixture fixture = new FileGroupFixture(folder, spec().build());
-    liveUpdate.standing = new LiveUpdate.Result(true, Optional.of(Duration.ofSeconds(1)), "");
+    liveUpdate.standing =
+        new LiveUpdate.Result(true, Optional.of(Duration.ofSeconds(1)), "", List.of());
     fixture.offer("0");
     fixture.pass(Duration.ofMinutes(1));
     assertThat(fixture.log.visibleLines())
@@ -286,7 +290,7 @@ class LiveUpdateTest {
     FileGroupFixture fixture = new FileGroupFixture(folder, checked);
     fixture.offer("0");
     fixture.outcome = what -> FileGroupFixture.exited(1);
-    liveUpdate.standing = new LiveUpdate.Result(true, Optional.empty(), "");
+    liveUpdate.standing = new LiveUpdate.Result(true, Optional.empty(), "", List.of());
     fixture.offer(text);
     fixture.pass(Duration.ofMinutes(1));
     assertThat(liveUpdate.calls()).containsExactly("0", text);

@@ -59,7 +59,6 @@ class StoreExceptionTest {
   void explainsTheProblemAndTheFix(IOException fault, String message) {
     StoreException exception = new StoreException("cannot write", FILE, fault);
     assertThat(exception).hasMessage("cannot write /conf/f: " + message).hasCause(fault);
-    assertThat(exception.path()).isEqualTo(FILE);
   }
 
   @Test

@@ -61,7 +61,6 @@ class FleetQueryTest {
         .isEqualTo(Map.of("web1", Payload.ofText("0.5"), "db1", Payload.ofText("7")));
     assertThat(found.busy()).isEqualTo(Map.of("web2", "a script runs"));
     assertThat(found.silent()).containsExactly("web3");
-    assertThat(found.isComplete()).isFalse();
   }
 
   @Test
@@ -70,7 +69,7 @@ class FleetQueryTest {
     answer(Map.of("web2", "2", "web3", "3"));
     Answers found = fleet.all(question(), List.of("web1", "web2", "web3"));
     assertThat(found.answers()).containsOnlyKeys("web1", "web2", "web3");
-    assertThat(found.isComplete()).isTrue();
+    assertComplete(found);
     assertThat(agent.requests("query")).hasSize(2);
   }
 
@@ -122,7 +121,7 @@ class FleetQueryTest {
   @Test
   void asksOnlySomeIfTheirNamesHaveRoom() {
     answer(Map.of("web1", "1"));
-    assertThat(fleet.only(question(), List.of("web1")).isComplete()).isTrue();
+    assertComplete(fleet.only(question(), List.of("web1")));
     assertThat(agent.requests("query").get(0).field("FilterNodes")).isEqualTo(List.of("web1"));
     List<String> many = IntStream.range(0, 200).mapToObj(i -> "web" + i).toList();
     answer(Map.of("web1", "1", "db1", "1"));
@@ -134,12 +133,17 @@ class FleetQueryTest {
 
   @Test
   void waitsForNobodyUnlessUntilTheEnd() {
-    assertThat(fleet.only(question(), List.of()).isComplete()).isTrue();
+    assertComplete(fleet.only(question(), List.of()));
     assertThat(agent.requests("query")).isEmpty();
     answer(Map.of("web1", "1"));
     assertThat(fleet.all(question(), List.of()).answers()).isEmpty();
     answer(Map.of("web1", "1"));
     assertThat(fleet.all(question().end(QueryEnd.TIMEOUT), List.of()).answers())
         .containsOnlyKeys("web1");
+  }
+
+  private static void assertComplete(Answers found) {
+    assertThat(found.busy()).isEmpty();
+    assertThat(found.silent()).isEmpty();
   }
 }

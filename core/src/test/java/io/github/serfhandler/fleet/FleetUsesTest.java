@@ -24,7 +24,7 @@ class FleetUsesTest {
   private static ServiceUse use(String node, String... unreached) {
     SortedMap<String, String> reasons = new TreeMap<>();
     Stream.of(unreached).forEach(name -> reasons.put(name, "connection refused"));
-    return new ServiceUse(node, node.startsWith("lb") ? "HAProxy" : "", "shop/web", 3, reasons);
+    return certain(node, node.startsWith("lb") ? "HAProxy" : "", "shop/web", 3, reasons);
   }
 
   /** Returns the uses as another node gets them. */
@@ -97,13 +97,13 @@ class FleetUsesTest {
   void answersWhatIsWrongAndWhatIsAskedForFirstOfManyServices() {
     List<ServiceUse> many = new ArrayList<>();
     for (int i = 0; i < 500; i++) {
-      many.add(new ServiceUse("lb1", "HAProxy", "shop/s" + i, 3, new TreeMap<>()));
+      many.add(certain("lb1", "HAProxy", "shop/s" + i, 3, new TreeMap<>()));
     }
     SortedMap<String, String> reasons = new TreeMap<>();
     for (int i = 0; i < 900; i++) {
       reasons.put("web" + i, "no answer");
     }
-    many.add(new ServiceUse("lb1", "HAProxy", "shop/web", 1000, reasons));
+    many.add(certain("lb1", "HAProxy", "shop/web", 1000, reasons));
     FleetUses sent = sent("{\"first\": [\"shop/s499\"]}", many);
     assertThat(sent.cut()).containsExactly("lb1");
     assertThat(sent.all()).extracting(ServiceUse::service).contains("shop/web", "shop/s499");
@@ -165,5 +165,15 @@ class FleetUsesTest {
         .contains(new ReachQuery(Map.of("web2", 60L)));
     assertThat(sent("", List.of(use("lb1", "web2"), use("app1", "web2"))).disputed()).isEmpty();
     assertThat(sent("", List.of(use("lb1"), use("app1"))).disputed()).isEmpty();
+  }
+
+  private static ServiceUse certain(
+      String node,
+      String program,
+      String service,
+      int instances,
+      SortedMap<String, String> unreached) {
+    return new ServiceUse(
+        node, program, service, instances, instances - unreached.size(), unreached, false, false);
   }
 }

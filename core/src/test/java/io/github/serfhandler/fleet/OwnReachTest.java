@@ -84,7 +84,7 @@ class OwnReachTest {
     assertThat(run(60)).isEmpty();
     follow(NGINX, web(1), web(2, "svc=shop/web:81"));
     assertThat(run(60)).containsExactly("web1:80");
-    assertThat(use()).isEqualTo(new ServiceUse("lb1", "nginx", "shop/web", 2, new TreeMap<>()));
+    assertThat(use()).isEqualTo(reached("nginx", 2));
   }
 
   @Test
@@ -134,7 +134,7 @@ class OwnReachTest {
     follow(NGINX, web(1), web(2));
     List<String> unused = run(20);
     follow(NGINX, web(1));
-    assertThat(use()).isEqualTo(new ServiceUse("lb1", "nginx", "shop/web", 1, new TreeMap<>()));
+    assertThat(use()).isEqualTo(reached("nginx", 1));
     assertThat(run(60)).isEmpty();
   }
 
@@ -146,7 +146,7 @@ class OwnReachTest {
     assertThat(use().isInDoubt()).isTrue();
     assertThat(doubts("web2", 60)).singleElement().returns(false, Doubt::isFailure);
     unused = run(10);
-    assertThat(use()).isEqualTo(new ServiceUse("lb1", "HAProxy", "shop/web", 2, new TreeMap<>()));
+    assertThat(use()).isEqualTo(reached("HAProxy", 2));
     assertThat(doubts("web2", 60)).isEmpty();
 
     closed.add("web1"); // Long after the last connection.
@@ -228,5 +228,10 @@ class OwnReachTest {
     assertThat(run(10)).hasSize(50).contains("web150:80");
     assertThat(reach.prove("web150", 11 * SECOND, now)).as("its next question").isFalse();
     assertThat(reach.prove("admin1", 11 * SECOND, now)).as("another asker").isTrue();
+  }
+
+  private static ServiceUse reached(String program, int instances) {
+    return new ServiceUse(
+        "lb1", program, "shop/web", instances, instances, new TreeMap<>(), false, false);
   }
 }

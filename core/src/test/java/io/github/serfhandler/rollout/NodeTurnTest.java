@@ -38,7 +38,7 @@ class NodeTurnTest {
 
   private void take(long now) {
     assertThat(hear(NEW, ALL, "a", now)).isEqualTo(Action.TAKE);
-    node.taken(query(NEW, ALL, "a"), now);
+    node.taken(query(NEW, ALL, "a"), /* joint= */ false, now);
   }
 
   private void work(long now) {

@@ -105,7 +105,7 @@ final class SimulatedNode {
         turn.heard(
             query, published, Window.position(name, SimulatedRollout.KEY, true), "", fleet.now);
     if (action == Action.TAKE) {
-      turn.taken(query, fleet.now);
+      turn.taken(query, /* joint= */ false, fleet.now);
       lastTurn = query.turn();
       fleet.lent(this);
       show(query.version());

@@ -344,7 +344,13 @@ class DashboardTest {
 
   private static LocalWork work(GroupStatus.Counters counters) {
     FileStatus file =
-        new FileStatus(Path.of("/etc/web.cfg"), GroupStatus.State.CURRENT, "", "", false);
+        new FileStatus(
+            Path.of("/etc/web.cfg"),
+            GroupStatus.State.CURRENT,
+            "",
+            "",
+            false,
+            GroupStatus.Contact.POSSIBLE);
     return new LocalWork(
         () ->
             List.of(

@@ -59,7 +59,7 @@ final class LocalCommands {
     LocalCopy local = new LocalCopy(invocation);
     Optional<Long> number = invocation.given(VERSION);
     if (number.isEmpty()) {
-      invocation.printData(text(local.existing(key, invocation, LocalCopy.SEE_LIST)));
+      invocation.printData(text(local.existing(key, invocation)));
       return ExitStatus.DONE;
     }
     Version version = LocalCopy.version(key, local.history(key), number.get());

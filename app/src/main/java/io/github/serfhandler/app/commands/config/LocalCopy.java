@@ -53,19 +53,19 @@ public final class LocalCopy {
   List<Entry> history(Key key) throws InterruptedException {
     List<Entry> history = store.history(key);
     if (history.isEmpty()) {
-      throw unknown(key, SEE_LIST);
+      throw unknown(key);
     }
     return history;
   }
 
-  private FailedException unknown(Key key, String remedy) {
+  private FailedException unknown(Key key) {
     String hint = near(key);
     return new FailedException(
         "there is no record of %s in %s%s"
             .formatted(
                 key,
                 SafeText.escape(settings.text(SettingsTable.CONF_DIR)),
-                hint.isEmpty() ? "; " + remedy : hint));
+                hint.isEmpty() ? "; " + SEE_LIST : hint));
   }
 
   /** Returns the name of a key without {@code .json} and other endings of files. */
@@ -109,13 +109,9 @@ public final class LocalCopy {
     return Optional.of(new Update(key, version, content(key, version), Optional.empty()));
   }
 
-  /**
-   * Returns the same; fails if there is none, or if it is deleted.
-   *
-   * @param remedy what to do if there is none, and none with a similar name
-   */
-  Update existing(Key key, Invocation invocation, String remedy) throws InterruptedException {
-    Update newest = newest(key, invocation).orElseThrow(() -> unknown(key, remedy));
+  /** Returns the same; fails if there is none, or if it is deleted. */
+  Update existing(Key key, Invocation invocation) throws InterruptedException {
+    Update newest = newest(key, invocation).orElseThrow(() -> unknown(key));
     if (newest.isDeletion()) {
       throw deleted(key, newest.version());
     }

@@ -52,7 +52,7 @@ final class SetCommand {
     for (int attempt = 1; ; attempt++) {
       Update base =
           onlyRemoves
-              ? local.existing(key, invocation, LocalCopy.SEE_LIST)
+              ? local.existing(key, invocation)
               : local.newest(key, invocation).orElse(Update.ofDeletion(key, 0));
       List<MemberChange.Result> results = apply(changes, base.content().orElse(JsonObject.EMPTY));
       Optional<JsonObject> content = Optional.of(results.get(results.size() - 1).content());
