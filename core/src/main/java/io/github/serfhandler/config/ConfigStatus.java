@@ -48,10 +48,20 @@ public record ConfigStatus(
     products = List.copyOf(products);
   }
 
+  /** The status on a node with this version of the program. */
+  public ConfigStatus(
+      List<ProductStatus> products,
+      boolean more,
+      Optional<KeyStatus> key,
+      Optional<String> fleet,
+      boolean isRolling) {
+    this(products, more, key, fleet, isRolling, false);
+  }
+
   /** The status on a node that takes changes in any way. */
   public ConfigStatus(
       List<ProductStatus> products, boolean more, Optional<KeyStatus> key, Optional<String> fleet) {
-    this(products, more, key, fleet, /* isRolling= */ false, /* isEarlier= */ false);
+    this(products, more, key, fleet, false);
   }
 
   /**

@@ -671,8 +671,7 @@ public final class Replica {
     } else {
       return Optional.empty();
     }
-    return Optional.of(
-        new ConfigStatus(rows, false, status, trust.fleet(), isRolling, /* isEarlier= */ false));
+    return Optional.of(new ConfigStatus(rows, false, status, trust.fleet(), isRolling));
   }
 
   private Optional<KeyStatus> status(Key key) throws InterruptedException {
