@@ -126,14 +126,14 @@ final class HostNames implements AutoCloseable {
 
   /** Begins to follow the names of the services, if some have one. */
   void follow() {
-    if (!services.hostNames().isEmpty() && started.compareAndSet(false, true)) {
+    if (!services.registrar().hostNames().isEmpty() && started.compareAndSet(false, true)) {
       follower.start("host-names", this::look, LOG);
     }
   }
 
   /** Looks whether names have moved, and returns the nanoseconds until the next time. */
   long look() throws InterruptedException {
-    Map<String, String> names = services.hostNames();
+    Map<String, String> names = services.registrar().hostNames();
     refused.keySet().retainAll(names.keySet());
     for (Map.Entry<String, String> one : names.entrySet()) {
       InetAddress found;
@@ -144,7 +144,7 @@ final class HostNames implements AutoCloseable {
         continue;
       }
       if (!found.equals(refused.get(one.getKey()))) {
-        services.move(one.getKey(), one.getValue(), ownToNull(found), this::isAllowed);
+        services.registrar().move(one.getKey(), one.getValue(), ownToNull(found), this::isAllowed);
       }
     }
     return LOOK_NANOS;

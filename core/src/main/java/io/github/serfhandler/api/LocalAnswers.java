@@ -205,7 +205,10 @@ final class LocalAnswers {
   private List<OwnCheck> nodeChecks(boolean hasSecrets) {
     List<OwnCheck> all = new ArrayList<>();
     services.nodeChecks().forEach(check -> all.add(check(check, null, hasSecrets)));
-    services.nodeMaintenance().ifPresent(check -> all.add(new OwnCheck(shown(check, null), null)));
+    services
+        .drainer()
+        .nodeMaintenance()
+        .ifPresent(check -> all.add(new OwnCheck(shown(check, null), null)));
     return all;
   }
 
@@ -218,6 +221,7 @@ final class LocalAnswers {
       all.add(check(check, service, hasSecrets));
     }
     services
+        .drainer()
         .maintenance(service)
         .ifPresent(check -> all.add(new OwnCheck(shown(check, service), null)));
     return all;

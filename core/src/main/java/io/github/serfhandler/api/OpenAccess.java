@@ -54,7 +54,7 @@ final class OpenAccess {
               + Addresses.text(address),
           "");
     }
-    Optional<Set<String>> products = services.ownProducts();
+    Optional<Set<String>> products = services.registrar().ownProducts();
     if (!service.product().isEmpty()
         && products.isPresent()
         && !products.get().contains(service.product())) {
@@ -69,7 +69,8 @@ final class OpenAccess {
 
   /** Requires a node without services that applications have not registered. */
   void requireOnlyApplications(Owner by) {
-    if (services.isNodeDrained() || !services.mayChange(LocalServices.ALL, by)) {
+    if (services.drainer().isNodeDrained()
+        || !services.drainer().mayChange(LocalServices.ALL, by)) {
       throw forbidden(
           "requests cannot drain this node or bring it back, since not all of its services have registered over the API as this user",
           ", or run serf-handler drain or undrain");

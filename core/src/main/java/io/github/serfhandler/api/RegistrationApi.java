@@ -96,7 +96,7 @@ public final class RegistrationApi implements AutoCloseable {
 
   /** Adds the endpoints to a server. Only programs of this machine can change something. */
   public void addTo(HttpServer server) {
-    services.forgetOwners(server.hasSocket(), server.requiresToken());
+    services.registrar().forgetOwners(server.hasSocket(), server.requiresToken());
     names.follow();
     addChangesTo(server::route);
     server.route(
@@ -137,7 +137,7 @@ public final class RegistrationApi implements AutoCloseable {
 
   /** The server listens, so that services can report from now on. */
   public void opened() {
-    services.takeReports();
+    services.registrar().takeReports();
   }
 
   /** A request that changes something and needs no answer but its status. */
@@ -257,11 +257,12 @@ public final class RegistrationApi implements AutoCloseable {
         if (!place.isKnown()) {
           registered = atLastAddress(body, registered);
         }
-        LocalService service = isReplacing ? registered : services.withSeparateChecks(registered);
+        LocalService service =
+            isReplacing ? registered : services.registrar().withSeparateChecks(registered);
         if (!sender.allowed()) {
           openAccess.requireOwn(service);
         }
-        services.register(service, owner(sender));
+        services.registrar().register(service, owner(sender));
         if (service.details().isUnresolved()) {
           warnOnce(
               "%s is announced when its Address %s can be resolved"
@@ -319,14 +320,14 @@ public final class RegistrationApi implements AutoCloseable {
 
   private void deregister(ServerRequest request) {
     String id = id(request, "service");
-    if (!services.deregister(answers.registeredId(id), by(request))) {
+    if (!services.registrar().deregister(answers.registeredId(id), by(request))) {
       throw unknownService(404, id);
     }
   }
 
   private void removeCheck(ServerRequest request) {
     String id = id(request, "check");
-    if (!services.removeCheck(id, by(request))) {
+    if (!services.registrar().removeCheck(id, by(request))) {
       throw unknownCheck(id);
     }
   }
@@ -341,8 +342,10 @@ public final class RegistrationApi implements AutoCloseable {
               .formatted(quote(service), unknownService(400, service).getMessage()));
     }
     String name = body.text("Name");
-    services.addCheck(
-        service, body.check(name.isEmpty() ? "service:" + service : name, name), by(request));
+    services
+        .registrar()
+        .addCheck(
+            service, body.check(name.isEmpty() ? "service:" + service : name, name), by(request));
     reportUnknown(request, /* isCheck= */ true);
   }
 
@@ -352,7 +355,7 @@ public final class RegistrationApi implements AutoCloseable {
 
   private void report(ServerRequest request, HealthStatus status, String output) {
     String id = id(request, "check");
-    if (!services.report(id, status, output, by(request))) {
+    if (!services.registrar().report(id, status, output, by(request))) {
       throw unknownCheck(id);
     }
   }
@@ -371,11 +374,11 @@ public final class RegistrationApi implements AutoCloseable {
     boolean enabled = isEnabled(request);
     if (!request.sender().allowed()) {
       openAccess.requireOnlyApplications(by(request));
-      services.drainEach(enabled, request.parameter("reason").orElse(""), by(request));
+      services.drainer().drainEach(enabled, request.parameter("reason").orElse(""), by(request));
     } else {
       drain(LocalServices.ALL, enabled, request);
       if (!enabled) {
-        services.undrain(LocalServices.APPLICATIONS, by(request));
+        services.drainer().undrain(LocalServices.APPLICATIONS, by(request));
       }
     }
   }
@@ -390,9 +393,9 @@ public final class RegistrationApi implements AutoCloseable {
 
   private void drain(String service, boolean enabled, ServerRequest request) {
     if (enabled) {
-      services.drain(service, request.parameter("reason").orElse(""), by(request));
+      services.drainer().drain(service, request.parameter("reason").orElse(""), by(request));
     } else {
-      services.undrain(service, by(request));
+      services.drainer().undrain(service, by(request));
     }
   }
 

@@ -6,15 +6,12 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.OwnFile;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -33,13 +30,8 @@ import org.jspecify.annotations.Nullable;
 final class AnnouncedTags {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /** How long a new service waits for its metadata at most. */
-  private static final long MAX_METADATA_NANOS = Duration.ofSeconds(1).toNanos();
-
   private final Registrations registrations;
-  private final BooleanSupplier hasPublisher;
   private final UnaryOperator<Node> recorded;
-  private final LongSupplier nanoTime;
 
   private OwnTags own = OwnTags.NONE;
   private @Nullable OwnFile file;
@@ -58,18 +50,11 @@ final class AnnouncedTags {
   /**
    * Creates it for tags that are not known yet.
    *
-   * @param hasPublisher returns whether anybody publishes the metadata of services
    * @param recorded adds the services that have no space in the tags
    */
-  AnnouncedTags(
-      Registrations registrations,
-      BooleanSupplier hasPublisher,
-      UnaryOperator<Node> recorded,
-      LongSupplier nanoTime) {
+  AnnouncedTags(Registrations registrations, UnaryOperator<Node> recorded) {
     this.registrations = registrations;
-    this.hasPublisher = hasPublisher;
     this.recorded = recorded;
-    this.nanoTime = nanoTime;
   }
 
   /** Reads what an earlier process has kept in a directory, and keeps changes there from now on. */
@@ -182,45 +167,13 @@ final class AnnouncedTags {
   }
 
   /** Returns whether the tags name a service, whoever has added it. */
-  private boolean have(Registration service) {
+  boolean have(Registration service) {
     return own.services().contains(service.place()) || find(service).isPresent();
   }
 
   /** Returns what other nodes know of a registered service. */
   Optional<ServiceRegistration> find(Registration service) {
     return known.stream().filter(one -> OwnTags.entries(one).contains(service.place())).findFirst();
-  }
-
-  /**
-   * Lets the tags name services that the publisher has seen, if they do not yet. Other nodes would
-   * otherwise take a new replica for a primary until its metadata arrive.
-   *
-   * @param delays the nanoseconds that the metadata need to the other nodes, by ID
-   * @return whether there are any
-   */
-  boolean announceAfter(Map<String, Long> delays) {
-    long now = nanoTime.getAsLong();
-    boolean isWaiting = false;
-    for (Registration one : registrations.all()) {
-      Long delay = delays.get(one.id());
-      if (delay != null && !have(one)) {
-        Long before = one.announcedFrom;
-        one.announcedFrom = before == null ? now + delay : Math.min(before, now + delay);
-        isWaiting = true;
-      }
-    }
-    return isWaiting;
-  }
-
-  /** Returns how long a new service still waits for its metadata; a second at most. */
-  long announcedIn(Registration service) {
-    if (!hasPublisher.getAsBoolean() || have(service)) {
-      return 0;
-    }
-    long now = nanoTime.getAsLong();
-    Long from = service.announcedFrom;
-    service.announcedFrom = from == null ? (Long) (now + MAX_METADATA_NANOS) : from;
-    return Math.max(0, service.announcedFrom - now);
   }
 
   /** Returns the products of the node without those that only came with a registration. */
@@ -293,7 +246,7 @@ final class AnnouncedTags {
         .findFirst();
   }
 
-  /** See {@link LocalServices#mayChange}. */
+  /** See {@link Drainer#mayChange}. */
   boolean mayChange(String entry, Owner by) {
     return notChangeable(by)
         .noneMatch(one -> DrainedServices.isAmong(Set.of(entry), one, registrations.products()));

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -49,9 +50,13 @@ final class Announcer {
    */
   private static final int SPARE_TAG_BYTES = 56;
 
+  /** How long a new service waits for its metadata at most. */
+  private static final long MAX_METADATA_NANOS = Duration.ofSeconds(1).toNanos();
+
   private final Registrations registrations;
   private final Drains drains;
   private final AnnouncedTags tags;
+  private final BooleanSupplier hasPublisher;
   private final LongSupplier nanoTime;
 
   /** The last one. */
@@ -69,10 +74,21 @@ final class Announcer {
   /** Whether a product that only a removed service had may leave the tags. */
   private boolean hasNewSettings;
 
-  Announcer(Registrations registrations, Drains drains, AnnouncedTags tags, LongSupplier nanoTime) {
+  /**
+   * Creates it before the first plan.
+   *
+   * @param hasPublisher returns whether anybody publishes the metadata of services
+   */
+  Announcer(
+      Registrations registrations,
+      Drains drains,
+      AnnouncedTags tags,
+      BooleanSupplier hasPublisher,
+      LongSupplier nanoTime) {
     this.registrations = registrations;
     this.drains = drains;
     this.tags = tags;
+    this.hasPublisher = hasPublisher;
     this.nanoTime = nanoTime;
   }
 
@@ -114,6 +130,55 @@ final class Announcer {
     return drains.of(one).isPresent()
         || one.checks.isAwaited()
         || report.nodeFailure(one.owner()).isPresent();
+  }
+
+  /**
+   * Gives checks without a result the state that the tags announce, so that a restart of this
+   * process, or a new registration of the same service, changes no tag.
+   */
+  void adopt(Registration one) {
+    ServiceRegistration found =
+        one.service.isNode() || one.isUnresolved() ? null : tags.find(one).orElse(null);
+    if (found != null) {
+      boolean hasFailed = found.down() && drains.of(found).isEmpty() && drains.of(one).isEmpty();
+      registrations.checks.adopt(
+          one,
+          hasFailed
+              ? CheckResult.of(HealthStatus.CRITICAL, "failed before the start of serf-handler")
+              : CheckResult.of(HealthStatus.PASSING, ""));
+    }
+  }
+
+  /**
+   * Lets the tags name services that the publisher has seen, if they do not yet. Other nodes would
+   * otherwise take a new replica for a primary until its metadata arrive.
+   *
+   * @param delays the nanoseconds that the metadata need to the other nodes, by ID
+   * @return whether there are any
+   */
+  boolean announceAfter(Map<String, Long> delays) {
+    long now = nanoTime.getAsLong();
+    boolean isWaiting = false;
+    for (Registration one : registrations.all()) {
+      Long delay = delays.get(one.id());
+      if (delay != null && !tags.have(one)) {
+        Long before = one.announcedFrom;
+        one.announcedFrom = before == null ? now + delay : Math.min(before, now + delay);
+        isWaiting = true;
+      }
+    }
+    return isWaiting;
+  }
+
+  /** Returns how long a new service still waits for its metadata; a second at most. */
+  private long announcedIn(Registration service) {
+    if (!hasPublisher.getAsBoolean() || tags.have(service)) {
+      return 0;
+    }
+    long now = nanoTime.getAsLong();
+    Long from = service.announcedFrom;
+    service.announcedFrom = from == null ? (Long) (now + MAX_METADATA_NANOS) : from;
+    return Math.max(0, service.announcedFrom - now);
   }
 
   /** Returns the services that work, and that the tags of this node have lost. */
@@ -190,7 +255,7 @@ final class Announcer {
             services.add(
                 new TagPlan.Candidate(
                     one.resolved(),
-                    tags.announcedIn(one) > 0 ? TagPlan.State.PENDING : state,
+                    announcedIn(one) > 0 ? TagPlan.State.PENDING : state,
                     !one.isWithoutToken())));
     Set<String> out = new HashSet<>(drains.now().of(Owner.OPERATOR).entries());
     if (report.nodeFailure(Owner.OPERATOR).isPresent()) {
@@ -246,7 +311,7 @@ final class Announcer {
     long now = nanoTime.getAsLong();
     long next = WorkerThread.NEVER;
     for (Registration one : registrations.counted()) {
-      long wait = tags.announcedIn(one);
+      long wait = announcedIn(one);
       next = Math.min(next, Math.min(one.checks.returnIn(now), wait > 0 ? wait : next));
     }
     return next;

@@ -2,14 +2,11 @@ package io.github.serfhandler.health;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
-import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
-import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.record.RecordExchange;
-import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -21,12 +18,9 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,13 +28,18 @@ import org.jspecify.annotations.Nullable;
  * checks. Thread-safe. Only {@link #announce} waits for the Serf agent; {@link ServiceMonitor} runs
  * the checks.
  *
- * <p>It lives as long as the process, also when the settings are read again. {@link Registrations}
- * has the services with the states of their checks, {@link Drains} which ones are out of use by
- * hand, {@link AnnouncedTags} what other nodes see now. From these three, {@link Announcer} decides
- * what other nodes are told, and {@link StateReport} explains it. This class is their lock, and the
- * way to them for the API and the commands.
+ * <p>It lives as long as the process, also when the settings are read again. Each fact has one
+ * owner:
  *
- * <p>Invalid calls throw an {@link IllegalArgumentException} with one line for the user.
+ * <ul>
+ *   <li>{@link Registrations}: the services, with the states of their checks
+ *   <li>{@link Drains}: which ones are out of use by hand
+ *   <li>{@link AnnouncedTags}: what other nodes see now
+ *   <li>{@link Announcer}: from these three, what they are told; {@link StateReport} explains it
+ * </ul>
+ *
+ * <p>This class is their lock, gives them the settings and the tags, and tells who waits of each
+ * change. Requests from outside go to its {@link #registrar} and its {@link #drainer}.
  */
 public final class LocalServices {
   /** Drains all services of the node. */
@@ -55,6 +54,8 @@ public final class LocalServices {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
   private final LongSupplier nanoTime;
+  private final Registrar registrar;
+  private final Drainer drainer;
 
   @GuardedBy("this")
   private final Registrations registrations;
@@ -91,13 +92,22 @@ public final class LocalServices {
     this.nanoTime = nanoTime;
     this.registrations = new Registrations(clock, nanoTime);
     this.drains = new Drains(registrations, clock, nanoTime, this::changed);
-    this.tags =
-        new AnnouncedTags(
-            registrations,
-            () -> publisher != null && olderNodesIn() == 0,
-            this::withUntagged,
-            nanoTime);
-    this.announcer = new Announcer(registrations, drains, tags, nanoTime);
+    this.tags = new AnnouncedTags(registrations, this::withUntagged);
+    this.announcer =
+        new Announcer(
+            registrations, drains, tags, () -> publisher != null && olderNodesIn() == 0, nanoTime);
+    this.registrar = new Registrar(this, registrations, drains, tags, announcer);
+    this.drainer = new Drainer(this, registrations, drains, tags, announcer);
+  }
+
+  /** Returns where applications add and remove their services, and report their states. */
+  public Registrar registrar() {
+    return registrar;
+  }
+
+  /** Returns where services are taken out of use by hand, and brought back. */
+  public Drainer drainer() {
+    return drainer;
   }
 
   /**
@@ -180,23 +190,6 @@ public final class LocalServices {
     return ServiceFiles.status(this, hasValues ? text -> text : CheckSecrets::withoutValues);
   }
 
-  /** Returns the instances that the tags name. */
-  synchronized List<String> inTags() {
-    return tags.services().stream().map(ServiceRegistration::toString).toList();
-  }
-
-  /** A {@link DrainOrder} has come; another command may have changed the file a moment ago. */
-  synchronized void beginOrder() {
-    boolean unused = drains.refresh();
-    drains.expectRestarts();
-    changed();
-  }
-
-  /** Returns when a command has last drained a service or brought it back. */
-  public synchronized long drainedAt() {
-    return drains.commandedAt();
-  }
-
   /** Sets what the monitor does after each change. It must not wait. */
   synchronized void onChange(Runnable task) {
     registrations.checks.startMonitoring();
@@ -212,7 +205,7 @@ public final class LocalServices {
   }
 
   /** Tells the record, the monitor and the publisher of a change. */
-  private synchronized void changed() {
+  synchronized void changed() {
     announcer.changed();
     RecordExchange exchange = records;
     if (exchange != null) {
@@ -225,9 +218,9 @@ public final class LocalServices {
     }
   }
 
-  /** See {@link AnnouncedTags#announceAfter}. */
+  /** See {@link Announcer#announceAfter}. */
   synchronized void announceAfter(Map<String, Long> delays) {
-    if (tags.announceAfter(delays)) {
+    if (announcer.announceAfter(delays)) {
       monitor.run();
     }
   }
@@ -254,182 +247,11 @@ public final class LocalServices {
     announcer.newSettings();
     for (Registration one : registrations.checked()) {
       if (!before.contains(one)) {
-        adopt(one);
+        announcer.adopt(one);
       }
     }
     drains.moveConfigured(tags.own().services());
     changed();
-  }
-
-  /**
-   * Adds a service of the API. It replaces the one with the same ID, and another one of the API
-   * with the same name, port and address; without a port, only if both have a check with the same
-   * ID. Equal checks keep their states.
-   */
-  public void register(LocalService service) {
-    register(service, Owner.TRUSTED);
-  }
-
-  /** Returns a service with the checks that were registered separately for the same ID. */
-  public synchronized LocalService withSeparateChecks(LocalService service) {
-    Registration old = registrations.find(service.id());
-    List<CheckSpec> checks = new ArrayList<>(service.checks());
-    for (CheckSpec check : old == null ? List.<CheckSpec>of() : old.service.checks()) {
-      if (check.options().separate() && !service.hasCheck(check.id())) {
-        checks.add(check);
-      }
-    }
-    return service.with(checks);
-  }
-
-  /**
-   * Adds a service of the API.
-   *
-   * @param by who does so. Without a token, every local user can: then its tags and metadata are
-   *     not signed, and its checks do not take out of use what others announce at the same place
-   * @throws NotAllowedException if it would replace one of another user
-   * @throws io.github.serfhandler.files.StoreException if it would be lost with this process; then
-   *     nothing has changed
-   */
-  public synchronized void register(LocalService service, Owner by) {
-    registrations.requireMayRegister(service, by);
-    if (registrations.isFullFor(service)) {
-      makePlace(service, by);
-    }
-    makeSpace(service, by);
-    Optional<Registration> old = tags.announced(service.id());
-    boolean isUnverified = !by.isTrusted() && ownProducts().isEmpty();
-    String place = registrations.resolved(service).toString();
-    // What the tags still say of a service that has deregistered is no state of a new one.
-    boolean isLeftOver =
-        tags.own().services().contains(place)
-            && registrations.all().stream().noneMatch(one -> one.place().equals(place));
-    Registration added = registrations.register(service, by, isUnverified);
-    added.followsEnded = isLeftOver;
-    if (!isLeftOver) {
-      adopt(added);
-    }
-    if (tags.isShadowed(added) && !service.checks().isEmpty()) {
-      LOG.log(
-          Level.WARNING,
-          "the checks of %s do not count: it registered without a token, and the configuration of the Serf agent announces it already; remove it from the tag svc there, add it to services in the settings, or set api.token"
-              .formatted(added));
-    }
-    old.ifPresent(before -> drains.move(before.place(), added));
-    changed();
-  }
-
-  /** Returns the host names that services have instead of an address, by ID. */
-  public synchronized Map<String, String> hostNames() {
-    Map<String, String> names = new TreeMap<>();
-    for (Registration one : registrations.all()) {
-      String host = one.service.details().address();
-      if (!host.isEmpty() && Addresses.parse(host) == null) {
-        names.put(one.id(), host);
-      }
-    }
-    return names;
-  }
-
-  /**
-   * Takes the present address of a host name.
-   *
-   * @param address null if others reach the service at the address of the node
-   * @param isAllowed whether a service that was registered without a token may have its address
-   */
-  public synchronized void move(
-      String id, String host, @Nullable InetAddress address, Predicate<LocalService> isAllowed) {
-    Registration old = registrations.find(id);
-    if (old == null
-        || !old.service.details().address().equals(host)
-        || (!old.isUnresolved() && Objects.equals(old.service.addr(), address))) {
-      return;
-    }
-    LocalService service = old.service.at(address);
-    if (old.isWithoutToken() && !isAllowed.test(service)) {
-      return;
-    }
-    Registration moved = registrations.move(old, service);
-    LOG.log(
-        Level.INFO,
-        old.isUnresolved()
-            ? "%s has the address of its host name now".formatted(moved)
-            : "%s moves to %s, as its host name does".formatted(old, moved));
-    drains.move(old.place(), moved);
-    changed();
-  }
-
-  /** Applications that crash may leave a registration each time, at another port. */
-  @GuardedBy("this")
-  private void makePlace(LocalService added, Owner by) {
-    Optional<ServiceState> failed = report().longestFailed(by);
-    Optional<Registration> newest = registrations.newestOfMost(by);
-    String reason;
-    if (failed.isPresent()) {
-      reason =
-          "it has failed for the longest time: since " + ServiceFiles.time(failed.get().since());
-    } else if (newest.isPresent()) {
-      reason = "nobody has registered more services";
-    } else {
-      return;
-    }
-    String id = failed.map(one -> one.service().id()).orElseGet(() -> newest.orElseThrow().id());
-    giveWay(id, added, reason);
-  }
-
-  /** No local user can fill the memory for registrations with long ones. */
-  @GuardedBy("this")
-  private void makeSpace(LocalService added, Owner by) {
-    Optional<Registration> leaving = registrations.givingSpaceTo(added, by);
-    while (leaving.isPresent()) {
-      giveWay(leaving.get().id(), added, "nobody has registered more text");
-      leaving = registrations.givingSpaceTo(added, by);
-    }
-  }
-
-  @GuardedBy("this")
-  private void giveWay(String id, LocalService added, String reason) {
-    LOG.log(
-        Level.WARNING,
-        "%s is deregistered, as there is no space for %s, and %s"
-            .formatted(registrations.find(id), added, reason));
-    boolean unused = remove(id);
-  }
-
-  /**
-   * Returns the products to which this node belongs, whatever applications have registered without
-   * a token; empty while nobody knows, as no Serf agent has answered yet.
-   */
-  public synchronized Optional<Set<String>> ownProducts() {
-    return tags.products();
-  }
-
-  /** Removes what was registered for other products before those of the node were known. */
-  @GuardedBy("this")
-  private void verify() {
-    Set<String> products = ownProducts().orElse(Set.of());
-    for (Registration one : registrations.all()) {
-      String product = one.service.product();
-      if (one.entry.isUnverified() && !product.isEmpty() && !products.contains(product)) {
-        LOG.log(
-            Level.WARNING,
-            "%s is removed: it registered without a token, and this node does not belong to %s; set api.token, or add the product to the tag products"
-                .formatted(one, product));
-        boolean unused = remove(one.id());
-      }
-    }
-    registrations.setVerified();
-  }
-
-  /**
-   * Forgets who has registered where applications cannot say it any more: they could not change
-   * their services.
-   *
-   * @param hasUsers whether there is a Unix socket
-   * @param hasToken whether the API has a token
-   */
-  public synchronized void forgetOwners(boolean hasUsers, boolean hasToken) {
-    registrations.forgetOwners(hasUsers, hasToken);
   }
 
   /**
@@ -464,137 +286,6 @@ public final class LocalServices {
   }
 
   /**
-   * Returns whether somebody may change all services that an entry is about.
-   *
-   * @param entry as in the tag {@code svc}
-   */
-  public synchronized boolean mayChange(String entry, Owner by) {
-    return by.isTrusted() || tags.mayChange(entry, by);
-  }
-
-  /** The same as {@link #deregister(String, Owner)} for who may change everything. */
-  public boolean deregister(String id) {
-    return deregister(id, Owner.TRUSTED);
-  }
-
-  /**
-   * Removes a service of the API with its checks, and ends a drain of exactly this port: otherwise
-   * the restarted application would stay out of use. Returns false if the service is unknown.
-   *
-   * @throws NotAllowedException if another user has registered it
-   * @throws io.github.serfhandler.files.StoreException if it is removed, but a restart of this
-   *     process would bring it back, as nothing can be written now
-   */
-  public synchronized boolean deregister(String id, Owner by) {
-    Registration found = registrations.find(id);
-    if (found != null) {
-      Registrations.requireMayChange(found, id, by);
-    }
-    boolean isKnown = remove(id);
-    registrations.requireSaved();
-    return isKnown;
-  }
-
-  /** The same if nobody waits for the result: what cannot be saved is saved later. */
-  private synchronized boolean remove(String id) {
-    boolean isAnnounced = tags.announced(id).isPresent();
-    Registration removed = registrations.remove(id);
-    if (removed == null) {
-      return false;
-    }
-    String place = removed.place();
-    if (removed.service.port() > 0 && isAnnounced) {
-      tags.forgetDown(place);
-      if (drains.now().entries().contains(place)) {
-        drains.change(now -> now.without(place::equals));
-      }
-    }
-    changed();
-    return true;
-  }
-
-  /**
-   * Adds a check to a service of the API, or replaces the one with the same ID.
-   *
-   * @param serviceId empty for a check of the node, which takes all services out of use if it fails
-   * @param by who does so; a check of the node takes only services out of use that he may change
-   * @throws NotAllowedException if another user has registered the service
-   */
-  public synchronized void addCheck(String serviceId, CheckSpec check, Owner by) {
-    LocalService node = LocalService.node(List.of(), by);
-    Registration found = registrations.find(serviceId.isEmpty() ? node.id() : serviceId);
-    if (found == null && !serviceId.isEmpty()) {
-      throw new IllegalArgumentException("unknown service " + SafeText.quote(serviceId));
-    } else if (found != null) {
-      Registrations.requireMayChange(found, serviceId, by);
-    }
-    LocalService changed = found == null ? node : found.service;
-    List<CheckSpec> specs = new ArrayList<>(changed.checks());
-    specs.removeIf(spec -> spec.id().equals(check.id()));
-    specs.add(check.asSeparate());
-    register(changed.with(specs), found == null ? by : found.owner());
-  }
-
-  /**
-   * Removes a check of the API.
-   *
-   * @return false if it is unknown
-   * @throws NotAllowedException if it belongs to another user
-   */
-  public synchronized boolean removeCheck(String checkId, Owner by) {
-    List<Registration> found = registrations.withCheck(checkId, by);
-    for (Registration one : found) {
-      List<CheckSpec> specs = new ArrayList<>(one.service.checks());
-      specs.removeIf(spec -> spec.id().equals(checkId));
-      if (one.service.isNode() && specs.isEmpty()) {
-        boolean unused = deregister(one.id());
-      } else {
-        register(one.service.with(specs), one.owner());
-      }
-    }
-    return !found.isEmpty();
-  }
-
-  /** From now on, {@link #report} is called for what services send. */
-  public synchronized void takeReports() {
-    registrations.checks.takeReports();
-    changed();
-  }
-
-  /**
-   * Takes the report of a service about itself, for a ttl check. It counts at once.
-   *
-   * @param output any text; one line of 500 characters is kept
-   * @return false if the check is unknown
-   */
-  public boolean report(String checkId, HealthStatus status, String output) {
-    return report(checkId, status, output, Owner.TRUSTED);
-  }
-
-  /**
-   * The same from a client.
-   *
-   * @throws NotAllowedException if the check belongs to another user, or he reports for it
-   */
-  public synchronized boolean report(String checkId, HealthStatus status, String output, Owner by) {
-    boolean isChanged = false;
-    List<Registration> owners = registrations.withCheck(checkId, by);
-    if (owners.isEmpty()) {
-      return false;
-    }
-    // Another service may have a check of another kind with this ID.
-    List<Registration> reporting =
-        owners.stream().filter(one -> one.service.takesReports(checkId)).toList();
-    for (Registration one : reporting.isEmpty() ? owners : reporting) {
-      isChanged |= registrations.checks.report(one, checkId, CheckResult.of(status, output), by);
-    }
-    if (isChanged) {
-      changed();
-    }
-    return true;
-  }
-
-  /**
    * Returns the checks that must run now; each one runs until {@link #finish}. Fails those whose
    * service has not reported in time, and removes services that failed for too long.
    */
@@ -608,7 +299,7 @@ public final class LocalServices {
       isChanged |= checks.start(one, drained, due);
       if (checks.removalIn(one) == 0) {
         LOG.log(Level.INFO, one + " failed for too long and was deregistered");
-        boolean unused = remove(one.id());
+        boolean unused = registrar.remove(one.id());
       }
     }
     if (isChanged) {
@@ -643,109 +334,6 @@ public final class LocalServices {
   }
 
   /**
-   * Takes a service out of use, until {@link #undrain}; also after a restart of the node.
-   *
-   * @param service {@code shop/web:8080}, {@code shop/web} for all its ports, {@code web} of the
-   *     node's first product, or {@link #ALL}
-   */
-  public void drain(String service) {
-    drain(service, "");
-  }
-
-  /** The same with a reason for people; an empty one if there is none. */
-  public void drain(String service, String reason) {
-    drain(service, reason, Owner.OPERATOR);
-  }
-
-  /**
-   * The same for a client.
-   *
-   * @throws NotAllowedException if he may not change all of it
-   */
-  public synchronized void drain(String service, String reason, Owner by) {
-    requireMayChange(service, by);
-    drains.add(List.of(service), reason, report().known(), by);
-  }
-
-  /**
-   * Drains each registered service for a client without a token, or brings them back: a drain of
-   * the node would count for services that others add later.
-   *
-   * @throws NotAllowedException if he may not change all of them
-   */
-  public synchronized void drainEach(boolean isDrained, String reason, Owner by) {
-    requireMayChange(ALL, by);
-    List<String> entries = new ArrayList<>();
-    registrations.counted().forEach(one -> entries.add(one.place()));
-    if (by.equals(Owner.ANYBODY)) {
-      entries.add(APPLICATIONS);
-    }
-    if (isDrained) {
-      drains.add(entries, reason, report().known(), by);
-    } else {
-      drains.remove(entries, by);
-    }
-  }
-
-  @GuardedBy("this")
-  private void requireMayChange(String entry, Owner by) {
-    if (!entry.equals(APPLICATIONS) && !mayChange(entry, by)) {
-      throw new NotAllowedException(
-          "without api.token, requests cannot drain %s or bring it back, since not all of it has registered over the API as this user; set api.token, and send it in the header X-Consul-Token, or run serf-handler drain or undrain"
-              .formatted(entry));
-    }
-  }
-
-  /**
-   * Ends a {@link #drain} of the same service. {@link #ALL} leaves the services drained that were
-   * drained one by one, and the other way round.
-   */
-  public void undrain(String service) {
-    undrain(service, Owner.OPERATOR);
-  }
-
-  /**
-   * The same for a client.
-   *
-   * @throws NotAllowedException if he may not change all of it, or somebody else has drained it
-   */
-  public synchronized void undrain(String service, Owner by) {
-    requireMayChange(ServiceTags.withoutPort(service), by); // It also ends drains of all ports.
-    drains.remove(List.of(service), by);
-  }
-
-  /** Returns whether {@link #ALL} is drained, so that no service can be brought back alone. */
-  public synchronized boolean isNodeDrained() {
-    return drains.now().entries().contains(ALL);
-  }
-
-  /** Returns the check that stands for a drain of a service, and not of its whole node. */
-  public synchronized Optional<Listing.Check> maintenance(LocalService service) {
-    Registration found = registrations.find(service.id());
-    if (found == null || isNodeDrained()) {
-      return Optional.ofNullable(found).flatMap(drains::check);
-    }
-    return drains // Also that of all applications, as in earlier versions.
-        .of(found)
-        .map(drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.toString()));
-  }
-
-  /** Returns the check that stands for a drain of the node, or of all its applications. */
-  public synchronized Optional<Listing.Check> nodeMaintenance() {
-    return drains.nodeCheck(/* withApplications= */ true);
-  }
-
-  /** Brings all services back, however they were drained. */
-  public synchronized void undrainAll() {
-    drains.change(present -> DrainedServices.NONE);
-  }
-
-  /** Returns an entry with its product. */
-  public synchronized String full(String entry) {
-    return registrations.full(entry);
-  }
-
-  /**
    * Takes the tags that the node has now, with its last products if these are lost. They are the
    * states of checks without a result.
    */
@@ -760,22 +348,11 @@ public final class LocalServices {
     // Without a monitor, the file may be that of another process.
     tags.read(present, /* keeps= */ registrations.checks.isMonitored());
     if (isFirst) {
-      verify();
+      registrar.verify();
     }
     drains.moveConfigured(tags.own().services());
     if (isFirst && !hasRebooted) {
-      registrations.all().forEach(this::adopt);
-    }
-  }
-
-  /**
-   * Gives checks without a result the state that the tags announce, so that a restart of this
-   * process, or a new registration of the same service, changes no tag.
-   */
-  @GuardedBy("this")
-  private void adopt(Registration one) {
-    if (!one.service.isNode() && !one.isUnresolved()) {
-      report().announcedState(one).ifPresent(state -> registrations.checks.adopt(one, state));
+      registrations.all().forEach(announcer::adopt);
     }
   }
 
@@ -882,11 +459,6 @@ public final class LocalServices {
    */
   public synchronized byte[] downReasons() {
     return DownReasons.answer(report().downReasons());
-  }
-
-  /** Returns the services that others have taken out of service in the tag {@code down}. */
-  public synchronized List<String> downByHand() {
-    return report().downByHand();
   }
 
   /** Returns the drained services that only the tags of the Serf agent name, with the reason. */

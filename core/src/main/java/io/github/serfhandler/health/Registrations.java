@@ -299,7 +299,7 @@ final class Registrations {
     }
   }
 
-  /** See {@link LocalServices#forgetOwners}. */
+  /** See {@link Registrar#forgetOwners}. */
   void forgetOwners(boolean hasUsers, boolean hasToken) {
     services.replaceAll(
         (id, one) -> {

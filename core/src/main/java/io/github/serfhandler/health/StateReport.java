@@ -59,17 +59,6 @@ record StateReport(
     return known;
   }
 
-  /** Returns the state that the tags announce; empty if they do not announce a service. */
-  Optional<CheckResult> announcedState(Registration service) {
-    return tags.find(service)
-        .map(
-            one ->
-                one.down() && drains.of(one).isEmpty() && drains.of(service).isEmpty()
-                    ? CheckResult.of(
-                        HealthStatus.CRITICAL, "failed before the start of serf-handler")
-                    : CheckResult.of(HealthStatus.PASSING, ""));
-  }
-
   /** Returns whether a service that was announced before has no result of its checks yet. */
   boolean isStarting() {
     return registrations.counted().stream()

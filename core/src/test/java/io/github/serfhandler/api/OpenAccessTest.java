@@ -65,44 +65,44 @@ class OpenAccessTest {
     FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
     services.open(store, folder);
     services.adopt(new ServiceTags(Map.of("products", "shop")));
-    services.register(service("web", 80), WEB);
-    services.register(service("old", 81), Owner.ANYBODY);
+    services.registrar().register(service("web", 80), WEB);
+    services.registrar().register(service("old", 81), Owner.ANYBODY);
 
     // After a restart, too.
     LocalServices next = new LocalServices(Clock.systemUTC());
     next.open(store, folder);
     for (LocalServices known : List.of(services, next)) {
       for (Owner stranger : List.of(OTHER, Owner.ANYBODY)) {
-        assertThatThrownBy(() -> known.deregister("web", stranger))
+        assertThatThrownBy(() -> known.registrar().deregister("web", stranger))
             .isInstanceOf(NotAllowedException.class)
             .hasMessageContaining("another user has registered \"web\"");
-        assertThatThrownBy(() -> known.register(service("web", 9), stranger))
+        assertThatThrownBy(() -> known.registrar().register(service("web", 9), stranger))
             .hasMessageContaining("api.allow");
-        assertThatThrownBy(() -> known.register(service("same place", 80), stranger))
+        assertThatThrownBy(() -> known.registrar().register(service("same place", 80), stranger))
             .hasMessageContaining("api.allow");
-        assertThatThrownBy(() -> known.drain("shop/web", "", stranger))
+        assertThatThrownBy(() -> known.drainer().drain("shop/web", "", stranger))
             .hasMessageContaining("as this user");
-        assertThat(known.mayChange(LocalServices.ALL, stranger)).isFalse();
-        assertThat(known.mayChange("shop/web:81", stranger)).isTrue();
+        assertThat(known.drainer().mayChange(LocalServices.ALL, stranger)).isFalse();
+        assertThat(known.drainer().mayChange("shop/web:81", stranger)).isTrue();
       }
-      assertThat(known.mayChange(LocalServices.ALL, WEB)).isTrue();
-      known.register(service("web", 80), WEB);
-      known.drain("shop/web:80", "", WEB);
-      known.undrain("shop/web:80", Owner.OPERATOR);
+      assertThat(known.drainer().mayChange(LocalServices.ALL, WEB)).isTrue();
+      known.registrar().register(service("web", 80), WEB);
+      known.drainer().drain("shop/web:80", "", WEB);
+      known.drainer().undrain("shop/web:80", Owner.OPERATOR);
     }
     // Root may change it for him.
-    services.register(service("web", 82), new Owner(true, "root"));
-    assertThat(services.mayChange("shop/web:82", WEB)).isTrue();
-    assertThat(services.mayChange("shop/web:82", OTHER)).isFalse();
+    services.registrar().register(service("web", 82), new Owner(true, "root"));
+    assertThat(services.drainer().mayChange("shop/web:82", WEB)).isTrue();
+    assertThat(services.drainer().mayChange("shop/web:82", OTHER)).isFalse();
   }
 
   @Test
   void reportsCountForTheOwnServiceWhateverIdsOthersChoose() {
     services.adopt(new ServiceTags(Map.of("products", "shop")));
-    services.register(service("web", 80), WEB);
-    services.register(service("other", 81), OTHER);
-    services.register(service("unknown", 82), Owner.ANYBODY);
-    assertThat(services.report("service:web", HealthStatus.PASSING, "", WEB)).isTrue();
+    services.registrar().register(service("web", 80), WEB);
+    services.registrar().register(service("other", 81), OTHER);
+    services.registrar().register(service("unknown", 82), Owner.ANYBODY);
+    assertThat(services.registrar().report("service:web", HealthStatus.PASSING, "", WEB)).isTrue();
     assertThat(services.checks().stream().map(CheckState::status))
         .containsExactly(HealthStatus.PASSING, HealthStatus.CRITICAL, HealthStatus.CRITICAL);
   }

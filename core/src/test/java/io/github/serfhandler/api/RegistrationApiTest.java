@@ -225,7 +225,7 @@ class RegistrationApiTest {
     LocalService service =
         RegistrationBody.of("{\"Name\":\"db\",\"Port\":80,\"Address\":\"db.lan\"}".getBytes(UTF_8))
             .service("", ADDRESS);
-    services.register(service, Owner.ANYBODY);
+    services.registrar().register(service, Owner.ANYBODY);
     assertThat(only()).hasToString("db:10.9.0.1:80");
     HostNames follower =
         new HostNames(
@@ -239,7 +239,7 @@ class RegistrationApiTest {
     names.put("db.lan", "10.6.6.6");
     assertThat(follower.look()).isPositive();
     assertThat(only()).hasToString("db:80");
-    services.register(service);
+    services.registrar().register(service);
     names.put("db.lan", "10.7.7.7");
     assertThat(follower.look()).isPositive();
     assertThat(only()).hasToString("db:10.7.7.7:80");
@@ -621,7 +621,7 @@ class RegistrationApiTest {
     assertThat(services.services()).extracting(ServiceState::drained).containsExactly(true, true);
     put("maintenance?enable=false", "");
     assertThat(services.services()).extracting(ServiceState::drained).containsExactly(false, false);
-    services.drain(LocalServices.ALL);
+    services.drainer().drain(LocalServices.ALL);
     assertThat(send("PUT", "/v1/agent/maintenance?enable=false", "").statusCode()).isEqualTo(403);
   }
 

@@ -81,9 +81,9 @@ class LocalServicesTest {
 
   @Test
   void replacesAServiceWithTheSameIdOrAtTheSamePlace() {
-    services.register(service("a", "shop", 8080, false, http(1)));
-    services.register(service("a", "shop", 8081, false, http(1)));
-    services.register(service("b", "shop", 8081, false, http(2)));
+    services.registrar().register(service("a", "shop", 8080, false, http(1)));
+    services.registrar().register(service("a", "shop", 8081, false, http(1)));
+    services.registrar().register(service("b", "shop", 8081, false, http(2)));
     assertThat(services.services()).hasSize(1);
     assertThat(only().service().id()).isEqualTo("b");
     assertThat(services.checks()).singleElement().matches(check -> check.serviceId().equals("b"));
@@ -93,9 +93,9 @@ class LocalServicesTest {
   @Test
   void othersKnowOfAServiceBeforeItIsInTheTags(@TempDir Path folder) {
     try (ToldServices told = new ToldServices(services, folder)) {
-      services.register(web(80));
+      services.registrar().register(web(80));
       assertThat(plan(EMPTY)).containsKey("record");
-      services.register(web(81));
+      services.registrar().register(web(81));
       await()
           .untilAsserted(
               () ->
@@ -109,16 +109,16 @@ class LocalServicesTest {
   @Test
   void aDeregisteredServiceDoesNotReturnWithOldTags(@TempDir Path folder) {
     try (ToldServices told = new ToldServices(services, folder)) {
-      services.register(web(80));
+      services.registrar().register(web(80));
       assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:80"); // Not set yet.
-      assertThat(services.deregister("web-80")).isTrue();
+      assertThat(services.registrar().deregister("web-80")).isTrue();
       boolean unused = services.hasNews();
       assertThat(told.all()).isEmpty();
 
-      services.register(web(80));
+      services.registrar().register(web(80));
       ServiceTags announced = services.next(EMPTY);
       services.adopt(announced);
-      assertThat(services.deregister("web-80")).isTrue();
+      assertThat(services.registrar().deregister("web-80")).isTrue();
       ServiceTags removed = services.next(announced);
       TagPlan ofOldSnapshot = services.plan(announced);
       assertThat(told.all()).as(ofOldSnapshot.toString()).isEmpty();
@@ -132,21 +132,25 @@ class LocalServicesTest {
 
   @Test
   void aDrainOfAllApplicationsShowsAtEachOfThem() {
-    services.register(web(80), Owner.ANYBODY);
-    services.drain(LocalServices.APPLICATIONS, "the night shift", Owner.ANYBODY);
-    assertThat(services.maintenance(web(80)).map(Listing.Check::notes)).contains("the night shift");
+    services.registrar().register(web(80), Owner.ANYBODY);
+    services.drainer().drain(LocalServices.APPLICATIONS, "the night shift", Owner.ANYBODY);
+    assertThat(services.drainer().maintenance(web(80)).map(Listing.Check::notes))
+        .contains("the night shift");
   }
 
   @Test
   void aPortForTcpAndUdpIsRegisteredTwice() {
     for (String tag : List.of("tcp", "udp")) {
-      services.register(
-          new LocalService(tag, "shop", "dns", 53, null, List.of(tag), Map.of(), List.of(), false));
+      services
+          .registrar()
+          .register(
+              new LocalService(
+                  tag, "shop", "dns", 53, null, List.of(tag), Map.of(), List.of(), false));
     }
     assertThat(plan(EMPTY)).containsEntry("svc", "shop/dns:53");
-    assertThat(services.deregister("udp")).isTrue();
+    assertThat(services.registrar().deregister("udp")).isTrue();
     assertThat(plan(EMPTY)).containsEntry("svc", "shop/dns:53");
-    assertThat(services.deregister("tcp")).isTrue();
+    assertThat(services.registrar().deregister("tcp")).isTrue();
     assertThat(services.services()).isEmpty();
   }
 
@@ -154,51 +158,54 @@ class LocalServicesTest {
   void aTwinOfAnotherUserDoesNotTurnOffTheChecksOfTheFirst() {
     Owner alice = new Owner(false, "alice");
     Owner bob = new Owner(false, "bob");
-    services.register(web(80, ttl("hers", TTL, Duration.ZERO)), alice);
+    services.registrar().register(web(80, ttl("hers", TTL, Duration.ZERO)), alice);
     List<CheckSpec> his = List.of(ttl("his", TTL, Duration.ZERO));
-    services.register(
-        new LocalService("twin", "shop", "web", 80, null, List.of("udp"), Map.of(), his, false),
-        bob);
-    assertThat(services.report("hers", PASSING, "", alice)).isTrue();
-    assertThat(services.report("his", CRITICAL, "", bob)).isTrue();
+    services
+        .registrar()
+        .register(
+            new LocalService("twin", "shop", "web", 80, null, List.of("udp"), Map.of(), his, false),
+            bob);
+    assertThat(services.registrar().report("hers", PASSING, "", alice)).isTrue();
+    assertThat(services.registrar().report("his", CRITICAL, "", bob)).isTrue();
     assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:80").doesNotContainKey("down");
-    assertThat(services.report("hers", CRITICAL, "", alice)).isTrue();
-    assertThat(services.report("his", PASSING, "", bob)).isTrue();
+    assertThat(services.registrar().report("hers", CRITICAL, "", alice)).isTrue();
+    assertThat(services.registrar().report("his", PASSING, "", bob)).isTrue();
     assertThat(plan(EMPTY)).containsEntry("down", "shop/web:80");
   }
 
   @Test
   void workersWithoutAPortAreDownOnlyTogether() {
-    services.register(service("a", "shop", 0, false, ttl("ttl-a", TTL, Duration.ZERO)));
-    services.register(service("b", "shop", 0, false, ttl("ttl-b", TTL, Duration.ZERO)));
-    assertThat(services.report("ttl-a", CRITICAL, "")).isTrue();
-    assertThat(services.report("ttl-b", PASSING, "")).isTrue();
+    services.registrar().register(service("a", "shop", 0, false, ttl("ttl-a", TTL, Duration.ZERO)));
+    services.registrar().register(service("b", "shop", 0, false, ttl("ttl-b", TTL, Duration.ZERO)));
+    assertThat(services.registrar().report("ttl-a", CRITICAL, "")).isTrue();
+    assertThat(services.registrar().report("ttl-b", PASSING, "")).isTrue();
     assertThat(plan(EMPTY)).containsEntry("svc", "shop/web").doesNotContainKey("down");
-    assertThat(services.report("ttl-b", CRITICAL, "")).isTrue();
+    assertThat(services.registrar().report("ttl-b", CRITICAL, "")).isTrue();
     assertThat(plan(EMPTY)).containsEntry("down", "shop/web");
-    assertThat(services.deregister("b")).isTrue();
-    assertThat(services.report("ttl-a", PASSING, "")).isTrue();
+    assertThat(services.registrar().deregister("b")).isTrue();
+    assertThat(services.registrar().report("ttl-a", PASSING, "")).isTrue();
     assertThat(plan(EMPTY)).containsEntry("svc", "shop/web").doesNotContainKey("down");
   }
 
   /** Some applications make a new service ID for each start. */
   @Test
   void aWorkerWithoutAPortRegistersAgainAfterACrash() {
-    services.register(service("a", "shop", 0, false, ttl("ttl", TTL, Duration.ZERO)));
-    services.register(service("b", "shop", 0, false, ttl("ttl", TTL, Duration.ZERO)));
+    services.registrar().register(service("a", "shop", 0, false, ttl("ttl", TTL, Duration.ZERO)));
+    services.registrar().register(service("b", "shop", 0, false, ttl("ttl", TTL, Duration.ZERO)));
     assertThat(services.services()).hasSize(1);
     assertThat(only().service().id()).isEqualTo("b");
-    services.register(service("c", "shop", 0, false, ttl("other", TTL, Duration.ZERO)));
+    services.registrar().register(service("c", "shop", 0, false, ttl("other", TTL, Duration.ZERO)));
     assertThat(services.services()).hasSize(2);
   }
 
   @Test
   void limitsTheNumberOfServices() {
     for (int i = 0; i < 1000; i++) {
-      services.register(web(1000 + i));
+      services.registrar().register(web(1000 + i));
     }
-    assertThatThrownBy(() -> services.register(web(9999))).hasMessageContaining("1000 services");
-    services.register(service("web-1000", "shop", 9999, false));
+    assertThatThrownBy(() -> services.registrar().register(web(9999)))
+        .hasMessageContaining("1000 services");
+    services.registrar().register(service("web-1000", "shop", 9999, false));
   }
 
   /** Otherwise they would need more memory than a small node has. */
@@ -209,22 +216,24 @@ class LocalServicesTest {
             .mapToObj(i -> Services.check("c" + i, CheckKind.HTTP, "http://a/" + "x".repeat(2000)))
             .toArray(CheckSpec[]::new);
     assertThatThrownBy(
-            () -> IntStream.range(1, 256).forEach(port -> services.register(web(port, long1))))
+            () ->
+                IntStream.range(1, 256)
+                    .forEach(port -> services.registrar().register(web(port, long1))))
         .hasMessageContaining("would have more than 4194304 characters");
     assertThat(services.services()).hasSizeBetween(100, 130);
-    services.register(web(1, long1));
-    assertThat(services.deregister("web-1")).isTrue();
-    services.register(web(2000, long1));
+    services.registrar().register(web(1, long1));
+    assertThat(services.registrar().deregister("web-1")).isTrue();
+    services.registrar().register(web(2000, long1));
 
     LocalServices shared = create();
     assertThatThrownBy(
             () ->
                 IntStream.range(1, 256)
-                    .forEach(port -> shared.register(web(port, long1), Owner.ANYBODY)))
+                    .forEach(port -> shared.registrar().register(web(port, long1), Owner.ANYBODY)))
         .hasMessageContaining("would have more than 4194304 characters");
     int size = shared.services().size();
-    shared.register(web(2000, long1), Owner.TRUSTED);
-    shared.register(web(2001, long1), new Owner(false, "alice"));
+    shared.registrar().register(web(2000, long1), Owner.TRUSTED);
+    shared.registrar().register(web(2001, long1), new Owner(false, "alice"));
     assertThat(shared.services())
         .extracting(one -> one.service().port())
         .contains(1, 2000, 2001)
@@ -235,29 +244,30 @@ class LocalServicesTest {
   @Test
   void theOldestFailedServiceGivesWayToANewOne() {
     for (int i = 0; i < 1000; i++) {
-      services.register(web(1000 + i, ttl("ttl" + i, TTL, Duration.ZERO)));
-      assertThat(services.report("ttl" + i, i < 2 ? CRITICAL : PASSING, "")).isTrue();
+      services.registrar().register(web(1000 + i, ttl("ttl" + i, TTL, Duration.ZERO)));
+      assertThat(services.registrar().report("ttl" + i, i < 2 ? CRITICAL : PASSING, "")).isTrue();
       clock.advance(Duration.ofSeconds(1));
     }
-    services.register(web(2000));
-    services.register(web(2001));
+    services.registrar().register(web(2000));
+    services.registrar().register(web(2001));
     assertThat(services.services())
         .hasSize(1000)
         .extracting(one -> one.service().port())
         .doesNotContain(1000, 1001)
         .contains(1002, 2000, 2001);
-    assertThatThrownBy(() -> services.register(web(2002))).hasMessageContaining("1000 services");
+    assertThatThrownBy(() -> services.registrar().register(web(2002)))
+        .hasMessageContaining("1000 services");
   }
 
   /** As of previews that were drained before they were removed. */
   @Test
   void forgetsDrainsOfServicesThatHaveEnded() {
     services.adopt(EMPTY);
-    services.register(web(80));
-    services.drain("shop/web");
+    services.registrar().register(web(80));
+    services.drainer().drain("shop/web");
     for (int i = 0; i < 300; i++) {
       clock.advance(Duration.ofSeconds(1));
-      services.drain("shop/preview" + i);
+      services.drainer().drain("shop/preview" + i);
     }
     assertThat(only().drained()).isTrue();
     services.adopt(EMPTY.with("svc", "shop/preview0:1,shop/preview299:1"));
@@ -267,52 +277,57 @@ class LocalServicesTest {
   @Test
   void keepsServicesOfTheSettingsFromTheApi() {
     services.configure(List.of(service("a", "shop", 8080, true)));
-    assertThatThrownBy(() -> services.register(service("a", "shop", 8080, false)))
+    assertThatThrownBy(() -> services.registrar().register(service("a", "shop", 8080, false)))
         .hasMessageContaining("comes from the settings");
-    assertThatThrownBy(() -> services.deregister("a")).hasMessageContaining("remove it there");
+    assertThatThrownBy(() -> services.registrar().deregister("a"))
+        .hasMessageContaining("remove it there");
     services.configure(List.of());
     assertThat(services.services()).isEmpty();
-    assertThat(services.deregister("a")).isFalse();
+    assertThat(services.registrar().deregister("a")).isFalse();
   }
 
   @Test
   void aServiceOfTheSettingsReplacesTheSameOneOfTheApi() {
-    services.register(service("api", "shop", 8080, false, http(1)));
+    services.registrar().register(service("api", "shop", 8080, false, http(1)));
     services.configure(List.of(service("settings", "", 8080, true, http(2))));
     services.adopt(EMPTY);
     assertThat(only().service().configured()).isTrue();
     // An application that also registers itself must still start, and report.
-    services.register(service("api", "shop", 8080, false, ttl("report", TTL, Duration.ZERO)));
-    assertThat(services.report("report", CRITICAL, "")).isTrue();
+    services
+        .registrar()
+        .register(service("api", "shop", 8080, false, ttl("report", TTL, Duration.ZERO)));
+    assertThat(services.registrar().report("report", CRITICAL, "")).isTrue();
     assertThat(plan(EMPTY)).doesNotContainKey("down");
     assertThat(services.planIn()).isEqualTo(WorkerThread.NEVER);
     assertThat(only().service().configured()).isTrue();
     services.configure(List.of());
     assertThat(only().status()).isEqualTo(CRITICAL);
     services.configure(List.of(service("settings", "", 8080, true, http(2))));
-    services.register(service("api", "shop", 8081, false, http(1)));
+    services.registrar().register(service("api", "shop", 8081, false, http(1)));
     assertThat(services.services()).hasSize(2);
   }
 
   /** A container crashes, and the next one has another address. Its check has the same ID. */
   @Test
   void aReportIsThatOfTheNewestInstanceWithTheCheck() {
-    services.register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
-    assertThat(services.report("ttl", PASSING, "")).isTrue();
-    services.register(web(8081, ttl("ttl", TTL, Duration.ZERO)));
-    services.register(
-        new LocalService(
-            "api",
-            "shop",
-            "api",
-            1,
-            null,
-            List.of(),
-            Map.of(),
-            List.of(ttl("ttl", TTL, Duration.ZERO)),
-            false));
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+    services.registrar().register(web(8081, ttl("ttl", TTL, Duration.ZERO)));
+    services
+        .registrar()
+        .register(
+            new LocalService(
+                "api",
+                "shop",
+                "api",
+                1,
+                null,
+                List.of(),
+                Map.of(),
+                List.of(ttl("ttl", TTL, Duration.ZERO)),
+                false));
     clock.advance(TTL);
-    assertThat(services.report("ttl", PASSING, "")).isTrue();
+    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
     assertThat(services.start()).isEmpty();
     assertThat(services.services())
         .extracting(ServiceState::status)
@@ -323,52 +338,52 @@ class LocalServicesTest {
   @Test
   void aServiceThatRegistersAgainKeepsItsSeparateChecks(@TempDir Path folder) {
     LocalServices first = open(folder);
-    first.register(web(8080, http(1)));
-    first.addCheck("web-8080", http(2), Owner.TRUSTED);
+    first.registrar().register(web(8080, http(1)));
+    first.registrar().addCheck("web-8080", http(2), Owner.TRUSTED);
     LocalServices second = open(folder);
-    second.register(second.withSeparateChecks(web(8080, http(3))));
+    second.registrar().register(second.registrar().withSeparateChecks(web(8080, http(3))));
     assertThat(second.checks())
         .extracting(one -> one.check().id())
         .containsExactly("http3", "http2");
-    second.register(web(8080, http(3)));
+    second.registrar().register(web(8080, http(3)));
     assertThat(second.checks()).extracting(one -> one.check().id()).containsExactly("http3");
   }
 
   @Test
   void aServiceThatWorksStaysInUseWhenItGetsAnotherCheck() {
-    services.register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
-    services.addCheck("web-8080", ttl("early", TTL, Duration.ZERO), Owner.TRUSTED);
-    assertThat(services.report("ttl", PASSING, "")).isTrue();
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    services.registrar().addCheck("web-8080", ttl("early", TTL, Duration.ZERO), Owner.TRUSTED);
+    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
     assertThat(plan(EMPTY)).containsKey("starting");
-    assertThat(services.report("early", PASSING, "")).isTrue();
-    services.addCheck("web-8080", ttl("late", TTL, Duration.ZERO), Owner.TRUSTED);
-    services.register(web(8081));
-    services.addCheck("web-8081", ttl("only", TTL, Duration.ZERO), Owner.TRUSTED);
+    assertThat(services.registrar().report("early", PASSING, "")).isTrue();
+    services.registrar().addCheck("web-8080", ttl("late", TTL, Duration.ZERO), Owner.TRUSTED);
+    services.registrar().register(web(8081));
+    services.registrar().addCheck("web-8081", ttl("only", TTL, Duration.ZERO), Owner.TRUSTED);
     assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:8080,shop/web:8081");
     assertThat(services.checks()).extracting(CheckState::status).contains(PENDING);
-    assertThat(services.report("late", CRITICAL, "")).isTrue();
+    assertThat(services.registrar().report("late", CRITICAL, "")).isTrue();
     assertThat(plan(EMPTY)).containsEntry("down", "shop/web:8080");
   }
 
   /** The tag is about the check that the service had before. */
   @Test
   void anotherCheckOfAServiceThatFailsHasNotFailedYet() {
-    services.register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
-    assertThat(services.report("ttl", PASSING, "")).isTrue();
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
     ServiceTags announced = services.next(EMPTY);
-    assertThat(services.report("ttl", CRITICAL, "")).isTrue();
+    assertThat(services.registrar().report("ttl", CRITICAL, "")).isTrue();
     assertThat(services.next(announced).all()).containsEntry("down", "shop/web:8080");
-    services.addCheck("web-8080", http(1), Owner.TRUSTED);
+    services.registrar().addCheck("web-8080", http(1), Owner.TRUSTED);
     assertThat(services.checks()).extracting(CheckState::status).containsExactly(CRITICAL, PENDING);
   }
 
   /** Nomad, for example, registers a service, and then its checks one by one. */
   @Test
   void theFirstResultOfACheckThatIsAddedLaterCountsAtOnce() {
-    services.register(web(8080));
+    services.registrar().register(web(8080));
     ServiceTags announced = services.next(EMPTY);
     assertThat(announced.all()).containsEntry("svc", "shop/web:8080");
-    services.addCheck("web-8080", http(1), Owner.TRUSTED);
+    services.registrar().addCheck("web-8080", http(1), Owner.TRUSTED);
     assertThat(services.next(announced)).isEqualTo(announced);
     assertThat(run(CheckResult.of(CRITICAL, "refused"))).hasSize(1);
     assertThat(services.next(announced).all()).containsEntry("down", "shop/web:8080");
@@ -379,10 +394,10 @@ class LocalServicesTest {
     ServiceTags present = EMPTY.with("svc", "shop/db:1");
     LocalServices first = open(folder);
     first.adopt(present);
-    first.register(web(8080));
-    first.addCheck("", ttl("disk", TTL, Duration.ofMinutes(1)), Owner.TRUSTED);
+    first.registrar().register(web(8080));
+    first.registrar().addCheck("", ttl("disk", TTL, Duration.ofMinutes(1)), Owner.TRUSTED);
     assertThat(first.next(present).all()).doesNotContainKey("down");
-    assertThat(first.report("disk", CRITICAL, "full")).isTrue();
+    assertThat(first.registrar().report("disk", CRITICAL, "full")).isTrue();
     ServiceTags down = first.next(present);
     assertThat(down.all()).containsEntry("down", "shop/db:1,shop/web:8080");
     assertThat(first.services())
@@ -393,20 +408,20 @@ class LocalServicesTest {
     for (LocalServices node : List.of(first, open(folder))) {
       assertThat(node.nodeChecks()).hasSize(1);
       assertThat(node.services()).hasSize(1);
-      assertThat(node.report("disk", PASSING, "")).isTrue();
+      assertThat(node.registrar().report("disk", PASSING, "")).isTrue();
       assertThat(node.next(down).all()).doesNotContainKey("down");
     }
-    assertThat(first.removeCheck("disk", Owner.TRUSTED)).isTrue();
-    assertThat(first.removeCheck("disk", Owner.TRUSTED)).isFalse();
+    assertThat(first.registrar().removeCheck("disk", Owner.TRUSTED)).isTrue();
+    assertThat(first.registrar().removeCheck("disk", Owner.TRUSTED)).isFalse();
     assertThat(first.nodeChecks()).isEmpty();
   }
 
   @Test
   void aCheckOfTheNodeThatTheSettingsNameNoMoreEnds() {
-    services.register(web(8080));
+    services.registrar().register(web(8080));
     services.configure(
         List.of(LocalService.node(List.of(ttl("disk", TTL, Duration.ZERO)), Owner.OPERATOR)));
-    assertThat(services.report("disk", CRITICAL, "full")).isTrue();
+    assertThat(services.registrar().report("disk", CRITICAL, "full")).isTrue();
     assertThat(only().status()).isEqualTo(CRITICAL);
     services.configure(List.of());
     assertThat(services.nodeChecks()).isEmpty();
@@ -417,10 +432,10 @@ class LocalServicesTest {
   @Test
   void aCheckOfTheNodeWithoutATokenCountsForSuchServicesOnly() {
     services.adopt(EMPTY);
-    services.register(web(80));
-    services.register(web(81), Owner.ANYBODY);
-    services.addCheck("", ttl("disk", TTL, Duration.ZERO), Owner.ANYBODY);
-    assertThat(services.report("disk", CRITICAL, "")).isTrue();
+    services.registrar().register(web(80));
+    services.registrar().register(web(81), Owner.ANYBODY);
+    services.registrar().addCheck("", ttl("disk", TTL, Duration.ZERO), Owner.ANYBODY);
+    assertThat(services.registrar().report("disk", CRITICAL, "")).isTrue();
     assertThat(plan(EMPTY)).containsEntry("down", "shop/web:81");
   }
 
@@ -429,18 +444,19 @@ class LocalServicesTest {
   void aServiceWithoutAProductStaysWhenAnotherOneBecomesTheFirst(@TempDir Path folder) {
     LocalServices first = open(folder);
     first.configure(List.of(configured(80)));
-    first.register(service("api", "", 81, false));
+    first.registrar().register(service("api", "", 81, false));
     ServiceTags tags = first.next(EMPTY);
     ServiceTags other = tags.with("products", "blog:shop");
     for (LocalServices node : List.of(first, open(folder))) {
       node.configure(List.of(configured(80)));
       assertThat(node.next(other)).isEqualTo(other);
-      assertThat(node.full("web")).isEqualTo("shop/web");
+      DrainOrder undrain = new DrainOrder("web", /* inUse= */ true, "", /* mustExist= */ true);
+      assertThat(node.drainer().apply(undrain).service()).isEqualTo("shop/web");
       // It registers with another ID and address.
-      node.register(service("api2", "", 82, false));
+      node.registrar().register(service("api2", "", 82, false));
       assertThat(node.next(other).all())
           .containsEntry("svc", "shop/web:80,shop/web:81,shop/web:82");
-      assertThat(node.deregister("api2")).isTrue();
+      assertThat(node.registrar().deregister("api2")).isTrue();
       assertThat(node.next(other).all()).containsEntry("svc", "shop/web:80,shop/web:81");
     }
     assertThat(first.next(tags.with("products", "blog")).all().get("svc")).contains("blog/web:80");
@@ -449,25 +465,26 @@ class LocalServicesTest {
   @Test
   void keepsTheReasonOfADrain(@TempDir Path folder) {
     LocalServices first = open(folder);
-    first.register(web(80));
-    first.drain("shop/web:80", "disk\nswap");
+    first.registrar().register(web(80));
+    first.drainer().drain("shop/web:80", "disk\nswap");
     LocalServices second = open(folder);
     assertThat(second.services().get(0).reason()).endsWith("Z: disk swap");
-    assertThat(second.maintenance(web(80)).map(Listing.Check::notes).orElse(""))
+    assertThat(second.drainer().maintenance(web(80)).map(Listing.Check::notes).orElse(""))
         .isEqualTo("disk swap");
-    second.undrain("shop/web:80");
-    second.drain("shop/web:80");
-    assertThat(open(folder).maintenance(web(80)).map(Listing.Check::notes).orElse("")).isEmpty();
+    second.drainer().undrain("shop/web:80");
+    second.drainer().drain("shop/web:80");
+    assertThat(open(folder).drainer().maintenance(web(80)).map(Listing.Check::notes).orElse(""))
+        .isEmpty();
   }
 
   @Test
   void readsTheReasonOfADrainByAnotherProcess(@TempDir Path folder) {
     LocalServices resident = open(folder);
-    resident.register(web(80));
-    open(folder).drain("shop/web:80", "by anna");
+    resident.registrar().register(web(80));
+    open(folder).drainer().drain("shop/web:80", "by anna");
     resident.refresh();
     assertThat(resident.services().get(0).reason()).endsWith("Z: by anna");
-    open(folder).drain("shop/web:80", "new disk");
+    open(folder).drainer().drain("shop/web:80", "new disk");
     resident.refresh();
     assertThat(resident.services().get(0).reason()).endsWith("Z: new disk");
   }
@@ -494,16 +511,18 @@ class LocalServicesTest {
         """
         {"ID": "%s", "Name": "web", "Port": 80%s, "Tags": ["%s"], "EnableTagOverride": true,
          "Check": {"Interval": "500ms", %s}}""";
-    node.register(
-        body(check.formatted("a", 1, "v1", "\"GRPC\": \"db:1/x\", \"GRPCUseTLS\": true")));
-    node.addCheck("", ttl("disk", Duration.ofDays(2), Duration.ZERO), Owner.TRUSTED);
-    node.register(
-        body(
-            check.formatted(
-                "b",
-                2,
-                "x".repeat(600),
-                "\"HTTP\": \"http://db/\", \"Header\": {\"A\": [\"b\"]}")));
+    node.registrar()
+        .register(
+            body(check.formatted("a", 1, "v1", "\"GRPC\": \"db:1/x\", \"GRPCUseTLS\": true")));
+    node.registrar().addCheck("", ttl("disk", Duration.ofDays(2), Duration.ZERO), Owner.TRUSTED);
+    node.registrar()
+        .register(
+            body(
+                check.formatted(
+                    "b",
+                    2,
+                    "x".repeat(600),
+                    "\"HTTP\": \"http://db/\", \"Header\": {\"A\": [\"b\"]}")));
     List<LocalService> all = node.services().stream().map(ServiceState::service).toList();
     assertThat(open(folder).services()).extracting(ServiceState::service).isEqualTo(all);
 
@@ -527,7 +546,7 @@ class LocalServicesTest {
             """
             {"Name": "a", "Checks": [{"Interval": "1s", "TCP": "a:1"},
                                      {"Interval": "1s", "UDP": "a:1"}]}""");
-    open(folder).register(service);
+    open(folder).registrar().register(service);
     assertThat(open(folder).services()).extracting(ServiceState::service).containsExactly(service);
     Path file = folder.resolve(".serf-handler/registrations.json");
     JsonObject saved =
@@ -545,7 +564,7 @@ class LocalServicesTest {
   void anEarlierVersionFindsNoUrlThatItRejects(@TempDir Path folder) throws Exception {
     LocalService service =
         body("{\"Name\": \"a\", \"Check\": {\"Interval\": \"1s\", \"HTTP\": \"http://a/?q={b}\"}}");
-    open(folder).register(service);
+    open(folder).registrar().register(service);
     assertThat(open(folder).services()).extracting(ServiceState::service).containsExactly(service);
     String file = Files.readString(folder.resolve(".serf-handler/registrations.json"));
     JsonValue saved = JsonValue.parse(file).asArray().elements().get(0);
@@ -567,7 +586,7 @@ class LocalServicesTest {
 
   @Test
   void failsAfterThreeFailuresAndReturnsAfterTwoSuccesses() {
-    services.register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)));
     StringBuilder statuses = new StringBuilder();
     for (char result : "+--+----+-++".toCharArray()) {
       clock.advance(Duration.ofSeconds(1));
@@ -579,7 +598,7 @@ class LocalServicesTest {
 
   @Test
   void countsTheFirstResultAtOnce() {
-    services.register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)));
     assertThat(only().status()).isEqualTo(PENDING);
     run(CheckResult.of(CRITICAL, "no\u0007"));
     assertThat(only().status()).isEqualTo(CRITICAL);
@@ -588,7 +607,7 @@ class LocalServicesTest {
 
   @Test
   void keepsTheStateWhileACheckCannotRun() {
-    services.register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)));
     run(CheckResult.of(PASSING, "200 OK"));
     for (int i = 0; i < 5; i++) {
       clock.advance(Duration.ofSeconds(1));
@@ -603,7 +622,7 @@ class LocalServicesTest {
 
   @Test
   void announcesANewServiceWhoseCheckCannotRun() {
-    services.register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)));
     assertThat(plan(EMPTY)).doesNotContainKey("svc");
     run(CheckResult.problem("cannot start ok"));
     assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:8080").doesNotContainKey("down");
@@ -615,7 +634,7 @@ class LocalServicesTest {
   @Test
   void spreadsTheFirstRunsAndKeepsThemApart() {
     for (int i = 0; i < 20; i++) {
-      services.register(web(8000 + i, http(i)));
+      services.registrar().register(web(8000 + i, http(i)));
     }
     for (int i = 0; i < 3; i++) {
       List<Integer> runs = new ArrayList<>();
@@ -629,9 +648,9 @@ class LocalServicesTest {
 
   @Test
   void takesReportsOfTheServiceItselfAndFailsWithoutThem() {
-    services.register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
-    assertThat(services.report("ttl", PASSING, "fine")).isTrue();
-    assertThat(services.report("other", PASSING, "")).isFalse();
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    assertThat(services.registrar().report("ttl", PASSING, "fine")).isTrue();
+    assertThat(services.registrar().report("other", PASSING, "")).isFalse();
     clock.advance(TTL.minusSeconds(1));
     assertThat(services.start()).isEmpty();
     assertThat(only().status()).isEqualTo(PASSING);
@@ -639,18 +658,18 @@ class LocalServicesTest {
     assertThat(services.start()).isEmpty();
     assertThat(only().status()).isEqualTo(CRITICAL);
     assertThat(only().reason()).isEqualTo("no report for 30s");
-    assertThat(services.report("ttl", PASSING, "back")).isTrue();
+    assertThat(services.registrar().report("ttl", PASSING, "back")).isTrue();
     assertThat(only().status()).isEqualTo(PASSING);
-    services.register(web(8081, http(1)));
-    assertThatThrownBy(() -> services.report("http1", PASSING, ""))
+    services.registrar().register(web(8081, http(1)));
+    assertThatThrownBy(() -> services.registrar().report("http1", PASSING, ""))
         .hasMessageContaining("does not have associated TTL");
   }
 
   /** As of a virtual machine that moves to another host, with all its programs. */
   @Test
   void aPauseOfTheMachineIsNoMissingReport() {
-    services.register(web(8080, ttl("ttl", TTL, Duration.ofMinutes(1))));
-    assertThat(services.report("ttl", PASSING, "")).isTrue();
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ofMinutes(1))));
+    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
     clock.advance(TTL.minusSeconds(1));
     for (int i = 0; i < 3; i++) {
       assertThat(services.remaining()).isPositive();
@@ -671,13 +690,13 @@ class LocalServicesTest {
   /** A slow start takes longer than a short TTL. */
   @Test
   void awaitsReportsOnlyWhenTheyCanArrive(@TempDir Path folder) {
-    open(folder).register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    open(folder).registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
     LocalServices next = open(folder);
     next.adopt(new ServiceTags(Map.of("products", "shop", "svc", "shop/web:8080")));
     clock.advance(TTL.plusSeconds(20));
     assertThat(next.start()).isEmpty();
     assertThat(next.services().get(0).status()).isEqualTo(PASSING);
-    next.takeReports();
+    next.registrar().takeReports();
     clock.advance(TTL.minusSeconds(1));
     assertThat(next.start()).isEmpty();
     assertThat(next.services().get(0).status()).isEqualTo(PASSING);
@@ -688,7 +707,7 @@ class LocalServicesTest {
 
   @Test
   void deregistersServicesThatFailForTooLong() {
-    services.register(web(8080, ttl("ttl", TTL, Duration.ofMinutes(1))));
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ofMinutes(1))));
     services.configure(
         List.of(service("a", "shop", 9, true, ttl("other", TTL, Duration.ofMinutes(1)))));
     clock.advance(TTL);
@@ -713,7 +732,7 @@ class LocalServicesTest {
   @Test
   void givesTheReasonWhyAServiceIsNotAnnounced() {
     services.configure(List.of(service("a", "", 8080, true)));
-    services.register(service("b", "shop", 8081, false));
+    services.registrar().register(service("b", "shop", 8081, false));
     assertThat(services.services())
         .extracting(ServiceState::reason)
         .containsExactly("not announced: this node has no product", "");
@@ -730,11 +749,11 @@ class LocalServicesTest {
   void aWorkingServiceReplacesFailedOnesIfThereIsNoSpace() {
     ServiceTags tags = EMPTY;
     for (int port = 10_000; port < 10_030; port++) {
-      services.register(web(port, ttl("ttl" + port, TTL, Duration.ZERO)));
-      assertThat(services.report("ttl" + port, PASSING, "")).isTrue();
+      services.registrar().register(web(port, ttl("ttl" + port, TTL, Duration.ZERO)));
+      assertThat(services.registrar().report("ttl" + port, PASSING, "")).isTrue();
       tags = services.next(tags);
       assertThat(tags.services("shop/web:" + port)).noneMatch(ServiceRegistration::down).hasSize(1);
-      assertThat(services.report("ttl" + port, CRITICAL, "")).isTrue();
+      assertThat(services.registrar().report("ttl" + port, CRITICAL, "")).isTrue();
       tags = services.next(tags);
     }
     assertThat(services.next(tags)).isEqualTo(tags);
@@ -790,11 +809,11 @@ class LocalServicesTest {
   @Test
   void theProductOfADeregisteredServiceStays() {
     services.configure(List.of());
-    services.register(service("pay", "billing", 80, false));
+    services.registrar().register(service("pay", "billing", 80, false));
     ServiceTags tags = services.next(EMPTY);
     services.configure(List.of());
     assertThat(services.plan(tags).tags()).isEqualTo(tags);
-    assertThat(services.deregister("pay")).isTrue();
+    assertThat(services.registrar().deregister("pay")).isTrue();
     assertThat(services.next(tags).all()).containsEntry("products", "shop:billing");
   }
 
@@ -809,7 +828,7 @@ class LocalServicesTest {
     LocalServices node = open(folder);
     node.configure(List.of(configured(80), configured(90)));
     ServiceTags before = node.next(EMPTY);
-    node.drain("shop/web:80", "disk");
+    node.drainer().drain("shop/web:80", "disk");
     ServiceTags drained = node.next(before);
     assertThat(drained.all()).containsEntry("down", "shop/web:80");
     node = isRestarted ? open(folder) : node;
@@ -817,7 +836,7 @@ class LocalServicesTest {
     assertThat(node.next(drained).all())
         .containsEntry("svc", "shop/web:90,shop/web:81")
         .containsEntry("down", "shop/web:81");
-    assertThat(node.maintenance(configured(81)).map(Listing.Check::notes).orElse(""))
+    assertThat(node.drainer().maintenance(configured(81)).map(Listing.Check::notes).orElse(""))
         .isEqualTo("disk");
   }
 
@@ -826,23 +845,24 @@ class LocalServicesTest {
   void anAliasFollowsTheServiceThatItNames(@TempDir Path folder) {
     LocalServices node = open(folder);
     node.adopt(EMPTY);
-    node.register(
-        body(
-            """
+    node.registrar()
+        .register(
+            body(
+                """
             {"Name": "proxy", "Port": 81, "Check": {"AliasService": "web"}}"""));
     assertThat(aliasOf(node)).isEqualTo("CRITICAL this node has no service with the ID web");
-    node.register(service("web", "shop", 80, false, ttl("ttl", TTL, Duration.ZERO)));
-    assertThat(node.report("ttl", PASSING, "")).isTrue();
+    node.registrar().register(service("web", "shop", 80, false, ttl("ttl", TTL, Duration.ZERO)));
+    assertThat(node.registrar().report("ttl", PASSING, "")).isTrue();
     assertThat(aliasOf(node)).isEqualTo("PASSING ");
-    assertThat(node.report("ttl", CRITICAL, "no disk")).isTrue();
+    assertThat(node.registrar().report("ttl", CRITICAL, "no disk")).isTrue();
     assertThat(aliasOf(node)).isEqualTo("CRITICAL web: no disk");
     assertThat(open(folder).service("proxy"))
         .map(ServiceState::service)
         .isEqualTo(node.service("proxy").map(ServiceState::service));
-    assertThat(node.report("ttl", PASSING, "")).isTrue();
-    node.drain("shop/web");
+    assertThat(node.registrar().report("ttl", PASSING, "")).isTrue();
+    node.drainer().drain("shop/web");
     assertThat(aliasOf(node)).isEqualTo("CRITICAL web is drained");
-    node.undrain("shop/web");
+    node.drainer().undrain("shop/web");
     assertThat(aliasOf(node)).isEqualTo("PASSING ");
   }
 
@@ -850,15 +870,15 @@ class LocalServicesTest {
   @Test
   void anAliasReturnsAtOnceAfterEachOfManyDeployments(@TempDir Path folder) {
     LocalServices node = open(folder);
-    node.register(service("web", "shop", 80, false));
+    node.registrar().register(service("web", "shop", 80, false));
     String json = "{'Name': '%s', 'Port': %s, 'Check': {'AliasService': '%s'}}".replace('\'', '"');
-    node.register(body(json.formatted("proxy", 81, "web")));
-    node.register(body(json.formatted("log", 82, "proxy")));
+    node.registrar().register(body(json.formatted("proxy", 81, "web")));
+    node.registrar().register(body(json.formatted("log", 82, "proxy")));
     for (int i = 0; i < 3; i++) {
-      node.drain("shop/web");
+      node.drainer().drain("shop/web");
       assertThat(tagsAfter(node, Duration.ofSeconds(1)))
           .containsEntry("down", "shop/web:80,shop/proxy:81,shop/log:82");
-      node.undrain("shop/web");
+      node.drainer().undrain("shop/web");
       assertThat(tagsAfter(node, Duration.ofSeconds(1))).doesNotContainKey("down");
     }
   }
@@ -881,9 +901,11 @@ class LocalServicesTest {
   @Test
   void aliasesOfEachOtherFollowTheOtherChecks() {
     String json = "{'ID': '%s', 'Name': '%s', 'Port': 80, 'Checks': [{'AliasService': '%s'}%s]}";
-    services.register(body(json.formatted("a", "a", "b", "").replace('\'', '"')));
-    services.register(body(json.formatted("b", "b", "a", ", {'TTL': '9s'}").replace('\'', '"')));
-    assertThat(services.report("service:b:2", PASSING, "")).isTrue();
+    services.registrar().register(body(json.formatted("a", "a", "b", "").replace('\'', '"')));
+    services
+        .registrar()
+        .register(body(json.formatted("b", "b", "a", ", {'TTL': '9s'}").replace('\'', '"')));
+    assertThat(services.registrar().report("service:b:2", PASSING, "")).isTrue();
     assertThat(services.start()).isEmpty();
     assertThat(services.start()).isEmpty();
     assertThat(services.services()).extracting(ServiceState::status).containsOnly(PASSING);
@@ -892,11 +914,13 @@ class LocalServicesTest {
   /** Consul's manual shows an alias as a check of the node. */
   @Test
   void theNodeCanFollowAService() {
-    services.register(web(80, ttl("ttl", TTL, Duration.ZERO)));
-    services.register(web(81));
-    services.addCheck("", Services.check("alias", CheckKind.ALIAS, "web-80"), Owner.TRUSTED);
+    services.registrar().register(web(80, ttl("ttl", TTL, Duration.ZERO)));
+    services.registrar().register(web(81));
+    services
+        .registrar()
+        .addCheck("", Services.check("alias", CheckKind.ALIAS, "web-80"), Owner.TRUSTED);
     for (HealthStatus status : List.of(CRITICAL, PASSING)) {
-      assertThat(services.report("ttl", status, "")).isTrue();
+      assertThat(services.registrar().report("ttl", status, "")).isTrue();
       assertThat(services.start()).isEmpty();
       assertThat(services.services()).extracting(ServiceState::status).containsOnly(status);
     }
@@ -906,9 +930,9 @@ class LocalServicesTest {
   @Test
   void doesNotMoveTheDrainOfAServiceThatOthersAnnounce() {
     services.adopt(EMPTY.with("products", "shop").with("svc", "shop/web:80"));
-    services.drain("shop/web:80");
-    services.register(service("mine", "shop", 80, false), Owner.ANYBODY);
-    services.register(service("mine", "shop", 81, false), Owner.ANYBODY);
+    services.drainer().drain("shop/web:80");
+    services.registrar().register(service("mine", "shop", 80, false), Owner.ANYBODY);
+    services.registrar().register(service("mine", "shop", 81, false), Owner.ANYBODY);
     assertThat(services.drainedWithoutChecks()).containsOnlyKeys("shop/web:80");
   }
 
@@ -916,8 +940,8 @@ class LocalServicesTest {
   @Test
   void namesChecksThatTheSettingsReplaceByNone() {
     services.adopt(EMPTY.with("products", "shop"));
-    services.register(web(80, ttl("a", TTL, Duration.ZERO)));
-    services.register(web(81, ttl("b", TTL, Duration.ZERO)));
+    services.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)));
+    services.registrar().register(web(81, ttl("b", TTL, Duration.ZERO)));
     assertThat(services.withoutTheirChecks()).isEmpty();
     services.configure(List.of(configured(80)));
     assertThat(services.withoutTheirChecks()).singleElement().asString().endsWith("web:80");
@@ -943,18 +967,18 @@ class LocalServicesTest {
         new ServiceTags(
             Map.of("products", "shop", "svc", "shop/web:8080,shop/web:8081", "down", "shop/web"));
     services.adopt(present);
-    services.register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)));
     assertThat(only().status()).isEqualTo(CRITICAL);
     assertThat(plan(present)).isEqualTo(present.all());
-    services.drain("web:8081");
-    services.register(web(8081, http(2)));
+    services.drainer().drain("web:8081");
+    services.registrar().register(web(8081, http(2)));
     assertThat(services.services().get(1).status()).isEqualTo(PASSING);
   }
 
   @Test
   void aCheckWithoutAResultDoesNotTakeTheStateThatAnotherOneCaused() {
     services.adopt(EMPTY);
-    services.register(web(8080, http(1), http(2)));
+    services.registrar().register(web(8080, http(1), http(2)));
     services.adopt(
         new ServiceTags(Map.of("products", "shop", "svc", "shop/web:8080", "down", "shop/web")));
     assertThat(services.checks()).extracting(CheckState::status).containsOnly(PENDING);
@@ -963,9 +987,9 @@ class LocalServicesTest {
   @Test
   void keepsTheTimesOfAnnouncedStatesAcrossRestarts(@TempDir Path folder) throws Exception {
     LocalServices first = open(folder);
-    first.register(web(8080, http(1)));
-    first.register(web(8081, http(2)));
-    first.register(web(8082));
+    first.registrar().register(web(8080, http(1)));
+    first.registrar().register(web(8081, http(2)));
+    first.registrar().register(web(8082));
     finish(first, PASSING);
     clock.advance(Duration.ofMinutes(1));
     first.start().forEach(check -> first.finish(check, CheckResult.of(CRITICAL, "no")));
@@ -984,7 +1008,7 @@ class LocalServicesTest {
   @Test
   void awaitsTheFirstResultAfterAStartOfTheMachine(@TempDir Path folder) throws Exception {
     LocalServices first = open(folder);
-    first.register(web(8080, http(1)));
+    first.registrar().register(web(8080, http(1)));
     finish(first, PASSING);
     ServiceTags announced = first.next(EMPTY);
     String status = first.status(/* hasValues= */ false);
@@ -1008,9 +1032,9 @@ class LocalServicesTest {
         "{\"Name\":\"web\",\"Port\":8080,\"Check\":{\"TTL\":\"30s\",\"Status\":\"%s\"}}"
             .formatted(registered.word());
     LocalServices first = open(folder);
-    first.register(RegistrationBody.of(body.getBytes(UTF_8)).service("shop", null));
+    first.registrar().register(RegistrationBody.of(body.getBytes(UTF_8)).service("shop", null));
     assertThat(first.services().get(0).status()).isEqualTo(registered);
-    assertThat(first.report("service:web", last, "")).isTrue();
+    assertThat(first.registrar().report("service:web", last, "")).isTrue();
 
     LocalServices second = open(folder);
     assertThat(second.services().get(0).status()).isEqualTo(PENDING);
@@ -1034,11 +1058,11 @@ class LocalServicesTest {
 
   @Test
   void aRegisteredServiceReturnsAtOnceHoweverOftenItFails() {
-    services.register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
     for (int i = 0; i < 3; i++) {
-      assertThat(services.report("ttl", CRITICAL, "")).isTrue();
+      assertThat(services.registrar().report("ttl", CRITICAL, "")).isTrue();
       assertThat(plan(EMPTY)).containsKey("down");
-      assertThat(services.report("ttl", PASSING, "")).isTrue();
+      assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
       assertThat(plan(EMPTY)).doesNotContainKey("down");
     }
   }
@@ -1047,10 +1071,10 @@ class LocalServicesTest {
   void aServiceThatRegistersAgainAfterItsEndHasNotStarted(@TempDir Path folder) {
     try (ToldServices told = new ToldServices(services, folder)) {
       for (CheckSpec check : List.of(ttl("ttl", TTL, Duration.ZERO), http(1))) {
-        services.register(web(80));
+        services.registrar().register(web(80));
         ServiceTags announced = services.next(EMPTY);
-        assertThat(services.deregister("web-80")).isTrue();
-        services.register(web(80, check));
+        assertThat(services.registrar().deregister("web-80")).isTrue();
+        services.registrar().register(web(80, check));
         boolean unused = services.hasNews();
         assertThat(told.all()).singleElement().matches(ServiceRegistration::starting);
         assertThat(services.next(announced).inUse()).isEmpty();
@@ -1060,22 +1084,24 @@ class LocalServicesTest {
 
   @Test
   void aTtlCheckThatRegistersAgainKeepsItsStatus() {
-    services.register(web(80, ttl("ttl", TTL, Duration.ZERO)));
+    services.registrar().register(web(80, ttl("ttl", TTL, Duration.ZERO)));
     assertThat(only().reason()).isEqualTo("no report yet");
-    assertThat(services.report("ttl", HealthStatus.WARNING, "slow")).isTrue();
-    services.register(web(80, ttl("ttl", Duration.ofHours(2), Duration.ZERO)));
+    assertThat(services.registrar().report("ttl", HealthStatus.WARNING, "slow")).isTrue();
+    services.registrar().register(web(80, ttl("ttl", Duration.ofHours(2), Duration.ZERO)));
     assertThat(only().reason()).isEqualTo("slow");
   }
 
   @Test
   void othersKnowIdNameAndChecksButOnlyALegalNameIsInTheTags(@TempDir Path folder) {
     LocalServices first = open(folder);
-    first.register(
-        body(
-            "{'Name':'a;b `c`/ä','ID':'x y','Port':80,'Check':{'TTL':'9s','Status':'passing'}}"
-                .replace('\'', '"')));
+    first
+        .registrar()
+        .register(
+            body(
+                "{'Name':'a;b `c`/ä','ID':'x y','Port':80,'Check':{'TTL':'9s','Status':'passing'}}"
+                    .replace('\'', '"')));
     LocalServices node = open(folder);
-    assertThat(node.report("service:x y", HealthStatus.WARNING, "slow")).isTrue();
+    assertThat(node.registrar().report("service:x y", HealthStatus.WARNING, "slow")).isTrue();
     try (ToldServices told = new ToldServices(node, folder)) {
       assertThat(node.next(EMPTY).all().get("svc")).matches("shop/a-b-c-[0-9a-f]{10}:80");
       Listing.Entry entry = told.all().get(0).metadata().listing().entries().get(0);
@@ -1088,8 +1114,11 @@ class LocalServicesTest {
   void workersWithoutAPortKeepTheirOwnTags(@TempDir Path folder) {
     try (ToldServices told = new ToldServices(services, folder)) {
       for (String id : List.of("a", "b")) {
-        services.register(
-            new LocalService(id, "shop", "job", 0, null, List.of(id), Map.of(), List.of(), false));
+        services
+            .registrar()
+            .register(
+                new LocalService(
+                    id, "shop", "job", 0, null, List.of(id), Map.of(), List.of(), false));
       }
       assertThat(plan(EMPTY)).containsEntry("svc", "shop/job");
       assertThat(told.all().get(0).metadata().listing().entries())
@@ -1102,14 +1131,14 @@ class LocalServicesTest {
   void onlyTheMaintenanceOfTheApiCountsForTheLastInstances(@TempDir Path folder) {
     try (ToldServices told = new ToldServices(services, folder)) {
       ServiceTags present = EMPTY.with("svc", "shop/db:1");
-      services.register(web(80));
+      services.registrar().register(web(80));
       for (Owner by : List.of(Owner.OPERATOR, Owner.TRUSTED)) {
-        services.drain(LocalServices.ALL, "", by);
+        services.drainer().drain(LocalServices.ALL, "", by);
         present = services.next(present);
         assertThat(told.all())
             .hasSize(2)
             .allMatch(one -> one.down() && one.isInMaintenance() == by.equals(Owner.TRUSTED));
-        services.undrain(LocalServices.ALL);
+        services.drainer().undrain(LocalServices.ALL);
       }
     }
   }
@@ -1117,10 +1146,11 @@ class LocalServicesTest {
   @Test
   void announcesAServiceWhenItsHostNameHasAnAddress(@TempDir Path folder) {
     open(folder)
+        .registrar()
         .register(body("{\"Name\":\"db\",\"Port\":1,\"Address\":\"db.example\"}").unresolved());
     LocalServices node = open(folder);
     assertThat(node.next(EMPTY).all()).doesNotContainKey("svc");
-    node.move("db", "db.example", null, moved -> true);
+    node.registrar().move("db", "db.example", null, moved -> true);
     assertThat(node.next(EMPTY).all()).containsEntry("svc", "shop/db:1");
   }
 
@@ -1131,9 +1161,9 @@ class LocalServicesTest {
             service("web", "shop", 8080, true, ttl("ttl", Duration.ofHours(1), Duration.ZERO))));
     List<Long> delays = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
-      assertThat(services.report("ttl", CRITICAL, "")).isTrue();
+      assertThat(services.registrar().report("ttl", CRITICAL, "")).isTrue();
       assertThat(plan(EMPTY)).containsEntry("down", "shop/web:8080");
-      assertThat(services.report("ttl", PASSING, "")).isTrue();
+      assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
       boolean isUp = !plan(EMPTY).containsKey("down");
       delays.add(isUp ? 0 : Duration.ofNanos(services.planIn()).toSeconds());
       clock.advance(Duration.ofSeconds(delays.get(i)));
@@ -1141,9 +1171,9 @@ class LocalServicesTest {
     }
     assertThat(delays).containsExactly(0L, 10L, 20L, 40L, 80L, 160L, 300L, 300L);
     clock.advance(Duration.ofMinutes(10));
-    assertThat(services.report("ttl", CRITICAL, "")).isTrue();
+    assertThat(services.registrar().report("ttl", CRITICAL, "")).isTrue();
     assertThat(plan(EMPTY)).containsKey("down");
-    assertThat(services.report("ttl", PASSING, "")).isTrue();
+    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
     assertThat(plan(EMPTY)).doesNotContainKey("down");
   }
 
@@ -1153,13 +1183,13 @@ class LocalServicesTest {
   void returnsAtOnceAfterEachOfManyDeployments(int before, int after, @TempDir Path folder) {
     LocalServices resident = open(folder);
     LocalServices command = open(folder);
-    resident.register(web(8080, http(1)));
+    resident.registrar().register(web(8080, http(1)));
     finish(resident, PASSING);
     for (int i = 0; i < 5; i++) {
-      command.drain("shop/web");
+      command.drainer().drain("shop/web");
       resident.refresh();
       runEachSecond(resident, CRITICAL, before);
-      command.undrain("shop/web");
+      command.drainer().undrain("shop/web");
       resident.refresh();
       runEachSecond(resident, CRITICAL, after);
       runEachSecond(resident, PASSING, CheckSpec.DEFAULT_RISE);
@@ -1184,35 +1214,37 @@ class LocalServicesTest {
   @Test
   void drainsOneServiceOrAll() {
     services.adopt(EMPTY);
-    services.register(web(8080));
+    services.registrar().register(web(8080));
     clock.advance(Duration.ofSeconds(5));
-    services.drain("web:8080");
+    services.drainer().drain("web:8080");
     assertThat(only().drained()).isTrue();
     assertThat(only().reason()).isEqualTo("drained since " + only().since());
     assertThat(plan(EMPTY)).containsEntry("down", "shop/web:8080");
-    services.undrain("shop/web");
+    services.drainer().undrain("shop/web");
     assertThat(only().drained()).isFalse();
-    services.drain(LocalServices.ALL);
+    services.drainer().drain(LocalServices.ALL);
     assertThat(only().drained()).isTrue();
-    services.undrain(LocalServices.ALL);
+    services.drainer().undrain(LocalServices.ALL);
     assertThat(only().drained()).isFalse();
   }
 
   @Test
   void drainsAServiceWithItsOwnAddress() {
     services.adopt(EMPTY);
-    services.register(
-        new LocalService(
-            "web",
-            "shop",
-            "web",
-            8080,
-            Addresses.parse("10.9.0.1"),
-            List.of(),
-            Map.of(),
-            List.of(),
-            false));
-    services.drain("shop/web:10.9.0.1:8080");
+    services
+        .registrar()
+        .register(
+            new LocalService(
+                "web",
+                "shop",
+                "web",
+                8080,
+                Addresses.parse("10.9.0.1"),
+                List.of(),
+                Map.of(),
+                List.of(),
+                false));
+    services.drainer().drain("shop/web:10.9.0.1:8080");
     assertThat(only().drained()).isTrue();
     assertThat(plan(EMPTY)).containsEntry("down", "shop/web:10.9.0.1:8080");
   }
@@ -1220,13 +1252,13 @@ class LocalServicesTest {
   @Test
   void endingTheDrainOfAllKeepsThoseOfSingleServices() {
     services.adopt(EMPTY);
-    services.register(web(8080));
-    services.register(web(8081));
-    services.drain("shop/web:8080");
-    services.drain(LocalServices.ALL);
-    services.undrain(LocalServices.ALL);
+    services.registrar().register(web(8080));
+    services.registrar().register(web(8081));
+    services.drainer().drain("shop/web:8080");
+    services.drainer().drain(LocalServices.ALL);
+    services.drainer().undrain(LocalServices.ALL);
     assertThat(services.services()).extracting(ServiceState::drained).containsExactly(true, false);
-    services.undrainAll();
+    services.drainer().undrainAll();
     assertThat(services.services()).extracting(ServiceState::drained).containsOnly(false);
   }
 
@@ -1235,12 +1267,12 @@ class LocalServicesTest {
   @CsvSource({"shop/web:8080, false", "shop/web, true", "*, true"})
   void deregistrationEndsTheDrainOfThisPort(String drained, boolean stays) {
     services.adopt(EMPTY);
-    services.register(web(8080));
-    services.drain(drained);
-    services.drain("shop/web:8081");
-    assertThat(services.deregister("web-8080")).isTrue();
-    services.register(web(8080));
-    services.register(web(8081));
+    services.registrar().register(web(8080));
+    services.drainer().drain(drained);
+    services.drainer().drain("shop/web:8081");
+    assertThat(services.registrar().deregister("web-8080")).isTrue();
+    services.registrar().register(web(8080));
+    services.registrar().register(web(8081));
     assertThat(services.services()).extracting(ServiceState::drained).containsExactly(stays, true);
   }
 
@@ -1248,13 +1280,13 @@ class LocalServicesTest {
   @Test
   void aDrainedServiceThatRestartsReturnsAfterASuccessfulCheck() {
     services.adopt(EMPTY);
-    services.register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)));
     run(CheckResult.of(PASSING, ""));
-    services.drain("shop/web:8080");
+    services.drainer().drain("shop/web:8080");
     ServiceTags drained = services.next(EMPTY);
     assertThat(drained.all()).containsEntry("down", "shop/web:8080");
-    assertThat(services.deregister("web-8080")).isTrue();
-    services.register(web(8080, http(1)));
+    assertThat(services.registrar().deregister("web-8080")).isTrue();
+    services.registrar().register(web(8080, http(1)));
     assertThat(only().status()).isEqualTo(PENDING);
     clock.advance(Duration.ofSeconds(1));
     run(CheckResult.of(PASSING, ""));
@@ -1265,9 +1297,9 @@ class LocalServicesTest {
   void deregistrationKeepsTheDrainOfAServiceOfTheSettings() {
     services.adopt(EMPTY);
     services.configure(List.of(service("settings", "shop", 8080, true)));
-    services.register(service("api", "shop", 8080, false));
-    services.drain("shop/web:8080");
-    assertThat(services.deregister("api")).isTrue();
+    services.registrar().register(service("api", "shop", 8080, false));
+    services.drainer().drain("shop/web:8080");
+    assertThat(services.registrar().deregister("api")).isTrue();
     assertThat(only().drained()).isTrue();
   }
 
@@ -1276,8 +1308,9 @@ class LocalServicesTest {
   void aDrainThatCannotBeWrittenFails(@TempDir Path folder) throws IOException {
     Files.createDirectories(folder.resolve(".serf-handler/drained.json"));
     LocalServices command = open(folder);
-    command.register(web(8080));
-    assertThatThrownBy(() -> command.drain("shop/web")).hasMessageContaining("cannot write");
+    command.registrar().register(web(8080));
+    assertThatThrownBy(() -> command.drainer().drain("shop/web"))
+        .hasMessageContaining("cannot write");
     // A full disk must not keep a node in use.
     assertThat(command.services()).allMatch(ServiceState::drained);
   }
@@ -1290,7 +1323,9 @@ class LocalServicesTest {
       LocalServices command = open(folder);
       commands.add(
           CompletableFuture.runAsync(
-              () -> IntStream.range(0, 50).forEach(i -> command.drain("shop/" + name + i))));
+              () ->
+                  IntStream.range(0, 50)
+                      .forEach(i -> command.drainer().drain("shop/" + name + i))));
     }
     commands.forEach(CompletableFuture::join);
     assertThat(new DrainedFile(new FileStore(clock, notice -> {}), folder).changed())
@@ -1310,7 +1345,7 @@ class LocalServicesTest {
                 "down",
                 "shop/web:8080,shop/db:1"));
     services.adopt(present);
-    services.register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)));
     assertThat(plan(present)).isEqualTo(present.all());
     for (int i = 0; i < CheckSpec.DEFAULT_RISE; i++) {
       run(CheckResult.of(PASSING, "200 OK"));
@@ -1323,11 +1358,11 @@ class LocalServicesTest {
   void keepsRegistrationsAndDrainedServices(@TempDir Path folder) throws Exception {
     LocalServices first = open(folder);
     LocalService service = web(8080, ttl("ttl", TTL, Duration.ofMinutes(5)), http(1));
-    first.register(service);
-    first.register(web(8081));
+    first.registrar().register(service);
+    first.registrar().register(web(8081));
     first.configure(List.of(service("a", "shop", 9, true)));
-    assertThat(first.deregister("web-8081")).isTrue();
-    first.drain("shop/web");
+    assertThat(first.registrar().deregister("web-8081")).isTrue();
+    first.drainer().drain("shop/web");
     Path file = folder.resolve(".serf-handler/registrations.json");
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
         .isEqualTo("rw-------");
@@ -1343,10 +1378,10 @@ class LocalServicesTest {
   @Test
   void ignoresOnlySavedEntriesThatAreNotValid(@TempDir Path folder) throws Exception {
     LocalServices first = open(folder);
-    first.register(web(8080));
-    first.register(web(8081));
-    first.drain("shop/web:8081");
-    first.drain("shop/db");
+    first.registrar().register(web(8080));
+    first.registrar().register(web(8081));
+    first.drainer().drain("shop/web:8081");
+    first.drainer().drain("shop/db");
     Path own = folder.resolve(".serf-handler");
     for (String name : List.of("registrations.json", "drained.json")) {
       String text = Files.readString(own.resolve(name));
@@ -1365,9 +1400,9 @@ class LocalServicesTest {
   void writesAgainWhatSomebodyHasRemoved(@TempDir Path folder) throws IOException {
     Path conf = folder.resolve("conf");
     LocalServices first = open(conf);
-    first.register(web(8080));
-    first.register(web(8081));
-    first.drain("shop/web:8080", "new disk");
+    first.registrar().register(web(8080));
+    first.registrar().register(web(8081));
+    first.drainer().drain("shop/web:8080", "new disk");
     Files.move(conf, folder.resolve("removed"));
     first.refresh();
     assertThat(first.services()).filteredOn(ServiceState::drained).hasSize(1);
@@ -1376,9 +1411,9 @@ class LocalServicesTest {
     assertThat(second.services()).hasSize(2);
     ServiceState drained =
         second.services().stream().filter(ServiceState::drained).findFirst().orElseThrow();
-    assertThat(second.maintenance(drained.service()).map(Listing.Check::notes).orElse(""))
+    assertThat(second.drainer().maintenance(drained.service()).map(Listing.Check::notes).orElse(""))
         .isEqualTo("new disk");
-    first.undrain("shop/web:8080"); // An empty file still brings services back.
+    first.drainer().undrain("shop/web:8080"); // An empty file still brings services back.
     second.refresh();
     assertThat(second.services()).noneMatch(ServiceState::drained);
   }
@@ -1388,8 +1423,8 @@ class LocalServicesTest {
   void keepsDrainedServicesWhileNothingCanBeWritten(@TempDir Path folder) throws IOException {
     Path conf = folder.resolve("conf");
     LocalServices node = open(conf);
-    node.register(web(8080));
-    node.drain("shop/web");
+    node.registrar().register(web(8080));
+    node.drainer().drain("shop/web");
     Files.move(conf, folder.resolve("removed"));
     Path obstacle = Files.createFile(conf);
     for (int i = 0; i < 2; i++) {
@@ -1404,13 +1439,13 @@ class LocalServicesTest {
   @Test
   void aDamagedFileBringsNoDrainedServiceBack(@TempDir Path folder) throws IOException {
     LocalServices node = open(folder);
-    node.register(web(8080));
-    node.register(web(8081));
-    node.drain("shop/web:8080");
+    node.registrar().register(web(8080));
+    node.registrar().register(web(8081));
+    node.drainer().drain("shop/web:8080");
     Files.writeString(folder.resolve(".serf-handler/drained.json"), "{\"shop/w");
     node.refresh();
     assertThat(node.services()).filteredOn(ServiceState::drained).hasSize(1);
-    node.drain("shop/web:8081");
+    node.drainer().drain("shop/web:8081");
     assertThat(open(folder).services()).allMatch(ServiceState::drained);
   }
 
@@ -1419,14 +1454,14 @@ class LocalServicesTest {
     Path own = Files.createDirectory(folder.resolve(".serf-handler"));
     Path announced = Files.createDirectory(own.resolve("announced.json"));
     LocalServices first = open(folder);
-    first.register(web(8080));
+    first.registrar().register(web(8080));
     ServiceTags tags = first.next(EMPTY);
     assertThat(tags.all()).containsEntry("svc", "shop/web:8080");
     Files.delete(announced);
     first.refresh();
 
     LocalServices second = open(folder);
-    assertThat(second.deregister("web-8080")).isTrue();
+    assertThat(second.registrar().deregister("web-8080")).isTrue();
     assertThat(second.next(tags).services("shop/web")).isEmpty();
   }
 
@@ -1434,42 +1469,44 @@ class LocalServicesTest {
   @Test
   void rejectsRegistrationsThatWouldBeLost(@TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
-    first.register(web(8080));
+    first.registrar().register(web(8080));
     Path file = folder.resolve(".serf-handler/registrations.json");
     Path saved = Files.move(file, folder.resolve("saved"));
     Path obstacle = Files.createDirectory(file);
-    first.register(web(8080)); // Nothing changes.
-    assertThatThrownBy(() -> first.register(web(8081, ttl("ttl", TTL, Duration.ZERO))))
+    first.registrar().register(web(8080)); // Nothing changes.
+    assertThatThrownBy(() -> first.registrar().register(web(8081, ttl("ttl", TTL, Duration.ZERO))))
         .isInstanceOf(StoreException.class)
         .hasMessageStartingWith("cannot write " + file);
     assertThat(first.services()).hasSize(1);
     assertThat(first.checks()).isEmpty();
 
     // An application that ends must not get requests, whatever happens to the file.
-    assertThatThrownBy(() -> first.deregister("web-8080")).isInstanceOf(StoreException.class);
-    assertThatThrownBy(() -> first.deregister("web-8080")).isInstanceOf(StoreException.class);
+    assertThatThrownBy(() -> first.registrar().deregister("web-8080"))
+        .isInstanceOf(StoreException.class);
+    assertThatThrownBy(() -> first.registrar().deregister("web-8080"))
+        .isInstanceOf(StoreException.class);
     assertThat(first.services()).isEmpty();
     Files.delete(obstacle);
     Path unused = Files.move(saved, file);
     assertThat(open(folder).services()).hasSize(1);
     first.refresh();
     assertThat(open(folder).services()).isEmpty();
-    assertThat(first.deregister("web-8080")).isFalse();
+    assertThat(first.registrar().deregister("web-8080")).isFalse();
   }
 
   /** This node goes on using them. */
   @Test
   void namesTheWorkingServicesThatTheTagsHaveLost() {
     for (int port = 80; port < 84; port++) {
-      services.register(web(port, ttl("ttl" + port, TTL, Duration.ZERO)));
-      assertThat(services.report("ttl" + port, PASSING, "")).isTrue();
+      services.registrar().register(web(port, ttl("ttl" + port, TTL, Duration.ZERO)));
+      assertThat(services.registrar().report("ttl" + port, PASSING, "")).isTrue();
     }
     ServiceTags tags = services.next(EMPTY);
     assertThat(services.missingIn(tags.node())).isEmpty();
-    services.register(web(84)); // Not announced yet.
-    services.drain("shop/web:80");
-    assertThat(services.report("ttl81", CRITICAL, "")).isTrue();
-    assertThat(services.deregister("web-82")).isTrue();
+    services.registrar().register(web(84)); // Not announced yet.
+    services.drainer().drain("shop/web:80");
+    assertThat(services.registrar().report("ttl81", CRITICAL, "")).isTrue();
+    assertThat(services.registrar().deregister("web-82")).isTrue();
     assertThat(services.missingIn(EMPTY.node()))
         .containsExactly(new ServiceRegistration("shop", "web", 83));
     assertThat(services.missingIn(EMPTY.with("svc", "shop/web:83").node())).isEmpty();
@@ -1479,35 +1516,35 @@ class LocalServicesTest {
   void nobodyTakesAllPlaces() {
     Owner alice = new Owner(false, "alice");
     for (int i = 0; i < 1000; i++) {
-      services.register(web(1000 + i), Owner.ANYBODY);
+      services.registrar().register(web(1000 + i), Owner.ANYBODY);
     }
-    services.register(web(1), Owner.TRUSTED);
-    services.register(web(2), alice);
+    services.registrar().register(web(1), Owner.TRUSTED);
+    services.registrar().register(web(2), alice);
     assertThat(services.services())
         .extracting(one -> one.service().port())
         .hasSize(1000)
         .contains(1, 2, 1000)
         .doesNotContain(1999, 1998);
-    assertThatThrownBy(() -> services.register(web(3), Owner.ANYBODY))
+    assertThatThrownBy(() -> services.registrar().register(web(3), Owner.ANYBODY))
         .hasMessageContaining("1000 services");
 
-    assertThat(services.deregister("web-1")).isTrue();
-    services.drainEach(true, "", alice);
-    services.register(web(1), Owner.TRUSTED);
-    services.drain("shop/web:1");
+    assertThat(services.registrar().deregister("web-1")).isTrue();
+    services.drainer().drainEach(true, "", alice);
+    services.registrar().register(web(1), Owner.TRUSTED);
+    services.drainer().drain("shop/web:1");
     assertThat(services.services()).hasSize(1000).allMatch(ServiceState::drained);
-    assertThat(services.deregister("web-1")).isTrue();
-    services.drainEach(false, "", alice);
+    assertThat(services.registrar().deregister("web-1")).isTrue();
+    services.drainer().drainEach(false, "", alice);
     assertThat(services.services()).noneMatch(ServiceState::drained);
   }
 
   @Test
   void nobodyTakesTheSpaceOfOthersInTheRecord(@TempDir Path folder) {
     try (ToldServices told = new ToldServices(services, folder)) {
-      services.register(tagged(1, 4_000), Owner.TRUSTED);
-      services.register(tagged(2, 4_000), new Owner(false, "alice"));
+      services.registrar().register(tagged(1, 4_000), Owner.TRUSTED);
+      services.registrar().register(tagged(2, 4_000), new Owner(false, "alice"));
       for (int port = 3; port < 300; port++) {
-        services.register(tagged(port, 3_900), Owner.ANYBODY);
+        services.registrar().register(tagged(port, 3_900), Owner.ANYBODY);
       }
       assertThat(Node.encodedSize(plan(EMPTY))).as("with space for other tags").isBetween(400, 460);
       assertThat(told.all())
@@ -1522,8 +1559,8 @@ class LocalServicesTest {
   void aNodeThatSignsTellsNoTagsOfLocalUsers(@TempDir Path folder) {
     try (ToldServices told = new ToldServices(services, folder)) {
       services.signs(true);
-      services.register(tagged(1, 5), Owner.TRUSTED);
-      services.register(tagged(2, 5), Owner.ANYBODY);
+      services.registrar().register(tagged(1, 5), Owner.TRUSTED);
+      services.registrar().register(tagged(2, 5), Owner.ANYBODY);
       assertThat(plan(EMPTY)).containsKey("record");
       assertThat(told.all())
           .extracting(one -> one.metadata().labels().tags())
@@ -1543,15 +1580,15 @@ class LocalServicesTest {
     ServiceTags present = EMPTY.with("svc", "shop/web:80");
     LocalServices first = open(folder);
     first.adopt(present);
-    first.register(web(80, ttl("a", TTL, Duration.ZERO)), Owner.ANYBODY);
-    first.register(web(81, ttl("b", TTL, Duration.ZERO)), Owner.ANYBODY);
+    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)), Owner.ANYBODY);
+    first.registrar().register(web(81, ttl("b", TTL, Duration.ZERO)), Owner.ANYBODY);
     for (LocalServices node : List.of(first, open(folder))) {
       node.adopt(present);
-      assertThat(node.report("a", PASSING, "")).isTrue();
-      assertThat(node.report("b", PASSING, "")).isTrue();
+      assertThat(node.registrar().report("a", PASSING, "")).isTrue();
+      assertThat(node.registrar().report("b", PASSING, "")).isTrue();
       ServiceTags tags = node.next(present);
-      assertThat(node.report("a", CRITICAL, "")).isTrue();
-      assertThat(node.report("b", CRITICAL, "")).isTrue();
+      assertThat(node.registrar().report("a", CRITICAL, "")).isTrue();
+      assertThat(node.registrar().report("b", CRITICAL, "")).isTrue();
       assertThat(node.next(tags).all()).containsEntry("down", "shop/web:81");
       assertThat(node.shadowed()).containsExactly("shop/web:80");
       assertThat(
@@ -1559,36 +1596,36 @@ class LocalServicesTest {
                   /* hasValues= */ false)) // The command tags remove may remove the first one.
           .containsSubsequence(
               "web:80\"", "\"source\": \"tags\"", "web:81\"", "\"source\": \"api\"");
-      assertThat(node.mayChange("shop/web:80", Owner.ANYBODY)).isFalse();
-      assertThat(node.mayChange("shop/web:81", Owner.ANYBODY)).isTrue();
-      node.drain("shop/web:80");
-      assertThat(node.deregister("web-80")).isTrue();
+      assertThat(node.drainer().mayChange("shop/web:80", Owner.ANYBODY)).isFalse();
+      assertThat(node.drainer().mayChange("shop/web:81", Owner.ANYBODY)).isTrue();
+      node.drainer().drain("shop/web:80");
+      assertThat(node.registrar().deregister("web-80")).isTrue();
       assertThat(node.drainedWithoutChecks()).containsOnlyKeys("shop/web:80");
-      node.undrainAll();
-      node.register(web(80, ttl("a", TTL, Duration.ZERO)), Owner.ANYBODY);
+      node.drainer().undrainAll();
+      node.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)), Owner.ANYBODY);
     }
   }
 
   /** An application may start before the Serf agent answers for the first time. */
   @Test
   void removesWhatRegisteredForAnotherProductBeforeThoseOfTheNodeWereKnown() {
-    assertThat(services.ownProducts()).isEmpty();
-    services.register(service("a", "bank", 80, false), Owner.ANYBODY);
-    services.register(service("b", "shop", 81, false), Owner.ANYBODY);
-    services.register(service("c", "crm", 82, false));
+    assertThat(services.registrar().ownProducts()).isEmpty();
+    services.registrar().register(service("a", "bank", 80, false), Owner.ANYBODY);
+    services.registrar().register(service("b", "shop", 81, false), Owner.ANYBODY);
+    services.registrar().register(service("c", "crm", 82, false));
     services.adopt(EMPTY);
     assertThat(services.services()).extracting(one -> one.service().id()).containsExactly("b", "c");
-    assertThat(services.ownProducts()).hasValue(Set.of("crm", "shop"));
+    assertThat(services.registrar().ownProducts()).hasValue(Set.of("crm", "shop"));
   }
 
   /** As after a reload with another {@code conf_dir}. */
   @Test
   void movesToAnotherDirectoryWithItsState(@TempDir Path old, @TempDir Path folder) {
     LocalServices moved = open(old);
-    moved.register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
-    moved.register(web(8081));
-    assertThat(moved.report("ttl", CRITICAL, "no")).isTrue();
-    moved.drain("shop/web:8081");
+    moved.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    moved.registrar().register(web(8081));
+    assertThat(moved.registrar().report("ttl", CRITICAL, "no")).isTrue();
+    moved.drainer().drain("shop/web:8081");
     ServiceTags tags = moved.next(EMPTY);
     assertThat(tags.all()).containsEntry("down", "shop/web:8080,shop/web:8081");
     moved.open(new FileStore(clock, notice -> {}), folder);
@@ -1600,8 +1637,8 @@ class LocalServicesTest {
     assertThat(restarted.services().get(1).drained()).isTrue();
     for (LocalServices one : List.of(moved, restarted)) {
       assertThat(one.next(tags)).isEqualTo(tags);
-      assertThat(one.deregister("web-8080")).isTrue();
-      assertThat(one.deregister("web-8081")).isTrue();
+      assertThat(one.registrar().deregister("web-8080")).isTrue();
+      assertThat(one.registrar().deregister("web-8081")).isTrue();
       assertThat(one.next(tags)).isEqualTo(EMPTY.with("svc", ","));
     }
   }
@@ -1611,14 +1648,14 @@ class LocalServicesTest {
   void doesNotBringBackWhatItFindsInAnotherDirectory(@TempDir Path one, @TempDir Path other) {
     FileStore store = new FileStore(clock, notice -> {});
     LocalServices moved = open(one);
-    moved.register(web(8080));
-    moved.drain("shop/db");
+    moved.registrar().register(web(8080));
+    moved.drainer().drain("shop/db");
     clock.advance(Duration.ofMinutes(1));
     moved.open(store, other);
-    assertThat(moved.deregister("web-8080")).isTrue();
-    moved.undrain("shop/db");
+    assertThat(moved.registrar().deregister("web-8080")).isTrue();
+    moved.drainer().undrain("shop/db");
     clock.advance(Duration.ofMinutes(1));
-    open(one).drain("shop/new"); // A command that has read the new settings already.
+    open(one).drainer().drain("shop/new"); // A command that has read the new settings already.
     moved.open(store, one);
     moved.adopt(EMPTY.with("svc", "shop/db:1,shop/new:2"));
     assertThat(moved.services()).isEmpty();
@@ -1630,12 +1667,12 @@ class LocalServicesTest {
   @Test
   void bringsAServiceBackAfterASuccessfulCheck(@TempDir Path folder) {
     LocalServices resident = open(folder);
-    resident.register(web(8080, http(1)));
+    resident.registrar().register(web(8080, http(1)));
     finish(resident, PASSING);
     LocalServices command = open(folder);
-    command.drain("shop/web");
+    command.drainer().drain("shop/web");
     resident.refresh();
-    command.undrain("shop/web");
+    command.drainer().undrain("shop/web");
     resident.refresh();
     assertThat(resident.services().get(0).status()).isEqualTo(PENDING);
     assertThat(resident.plan(EMPTY).tags().all()).containsEntry("down", "shop/web:8080");
@@ -1656,10 +1693,10 @@ class LocalServicesTest {
   @Test
   void undrainChecksAServiceAgainThatWasNotDrained(@TempDir Path folder) {
     LocalServices resident = open(folder);
-    resident.register(web(8080, http(1)));
+    resident.registrar().register(web(8080, http(1)));
     finish(resident, CRITICAL);
     assertThat(resident.start()).isEmpty();
-    open(folder).undrain("shop/web");
+    open(folder).drainer().undrain("shop/web");
     resident.refresh();
     finish(resident, PASSING);
   }
@@ -1668,10 +1705,10 @@ class LocalServicesTest {
   @Test
   void theProcessThatEndsADrainAwaitsASuccessfulCheck(@TempDir Path folder) {
     LocalServices resident = open(folder);
-    resident.register(web(8080, http(1)));
+    resident.registrar().register(web(8080, http(1)));
     finish(resident, PASSING);
-    resident.drain("shop/web:8080");
-    resident.undrain("shop/web:8080");
+    resident.drainer().drain("shop/web:8080");
+    resident.drainer().undrain("shop/web:8080");
     assertThat(resident.plan(EMPTY).tags().all()).containsEntry("down", "shop/web:8080");
     finish(resident, PASSING);
     assertThat(resident.plan(EMPTY).tags().all()).doesNotContainKey("down");
@@ -1681,16 +1718,16 @@ class LocalServicesTest {
   void aProcessWithoutChecksDrainsAndUndrains() {
     ServiceTags up = new ServiceTags(Map.of("products", "shop", "svc", "shop/web:8080"));
     services.configure(List.of(service("a", "shop", 8080, true, http(1))));
-    services.drain("shop/web");
+    services.drainer().drain("shop/web");
     services.adopt(up);
     ServiceTags drained = services.plan(up).tags();
     assertThat(drained.all()).containsEntry("down", "shop/web:8080");
 
     LocalServices next = create();
     next.configure(List.of(service("a", "shop", 8080, true, http(1))));
-    next.drain("shop/web");
+    next.drainer().drain("shop/web");
     next.adopt(drained);
-    next.undrain("shop/web");
+    next.drainer().undrain("shop/web");
     next.adopt(drained);
     assertThat(next.services().get(0).status()).isEqualTo(PASSING);
   }
@@ -1698,8 +1735,8 @@ class LocalServicesTest {
   @Test
   void explainsToOtherNodesWhatIsDown() {
     assertThat(new String(services.downReasons(), UTF_8)).isEqualTo("{}");
-    services.register(web(8080, http(1)));
-    services.drain("shop/jobs");
+    services.registrar().register(web(8080, http(1)));
+    services.drainer().drain("shop/jobs");
     ServiceTags present =
         new ServiceTags(
             Map.of(
@@ -1725,7 +1762,7 @@ class LocalServicesTest {
 
   @Test
   void explainsToOtherNodesWhatIsNotAnnounced() {
-    services.register(web(8080, http(1)));
+    services.registrar().register(web(8080, http(1)));
     services.adopt(new ServiceTags(Map.of("products", "shop")));
     assertThat(new String(services.downReasons(), UTF_8))
         .isEqualTo("{\"shop/web:8080\":\"not announced: its checks have no result yet\"}");
@@ -1735,9 +1772,9 @@ class LocalServicesTest {
   @Test
   void saysThatAServiceReturnsUntilItsTagHasChanged() {
     ServiceTags up = new ServiceTags(Map.of("products", "shop", "svc", "shop/web:8080"));
-    services.drain("shop/web");
+    services.drainer().drain("shop/web");
     ServiceTags down = services.next(up);
-    services.undrain("shop/web");
+    services.drainer().undrain("shop/web");
     assertThat(new String(services.downReasons(), UTF_8))
         .isEqualTo("{\"shop/web:8080\":\"works again, announced within seconds\"}");
     assertThat(services.next(down).all()).doesNotContainKey("down");

@@ -116,7 +116,7 @@ class MetadataPublisherTest {
     }
 
     void register(String... tags) throws InterruptedException {
-      services.register(service("web", List.of(tags)));
+      services.registrar().register(service("web", List.of(tags)));
       step();
     }
 
@@ -219,9 +219,11 @@ class MetadataPublisherTest {
     TestNode node = new TestNode("a");
     for (int i = 0; i < 3; i++) {
       for (List<String> tags : List.of(List.of("v1"), List.of("v1", "udp"))) {
-        node.services.register(
-            new LocalService(
-                "53" + tags.size(), "", "web", 80, null, tags, Map.of(), List.of(), false));
+        node.services
+            .registrar()
+            .register(
+                new LocalService(
+                    "53" + tags.size(), "", "web", 80, null, tags, Map.of(), List.of(), false));
       }
       long unused = node.step();
     }
@@ -284,7 +286,7 @@ class MetadataPublisherTest {
     first.register("primary");
     TestNode second = new TestNode("b");
     second.register("replica");
-    assertThat(second.services.deregister("web")).isTrue();
+    assertThat(second.services.registrar().deregister("web")).isTrue();
     assertThat(second.step()).isPositive();
     assertThat(sent).hasSize(2); // It may register again at once.
     clean();
@@ -298,7 +300,7 @@ class MetadataPublisherTest {
   void deletesWhatNobodyHasForADay() throws Exception {
     TestNode gone = new TestNode("a");
     gone.register("v1");
-    gone.services.register(service("job", List.of("nightly")));
+    gone.services.registrar().register(service("job", List.of("nightly")));
     long unused = gone.step();
     TestNode stays = new TestNode("b");
     stays.register("v1");
@@ -327,14 +329,14 @@ class MetadataPublisherTest {
     TestNode replica = new TestNode("b");
     ServiceTags present = new ServiceTags(Map.of("products", "shop"));
     replica.services.adopt(present);
-    replica.services.register(service("web", List.of("replica")));
+    replica.services.registrar().register(service("web", List.of("replica")));
     assertThat(replica.services.plan(present).tags()).isEqualTo(present);
     long unused = replica.step();
     assertThat(replica.services.plan(present).tags()).isEqualTo(present);
     assertThat(replica.services.planIn()).isEqualTo(Duration.ofMillis(300).toNanos());
     now += replica.services.planIn();
     assertThat(replica.services.plan(present).tags()).isNotEqualTo(present);
-    replica.services.register(service("job", List.of()));
+    replica.services.registrar().register(service("job", List.of()));
     unused = replica.step();
     assertThat(replica.services.planIn()).isEqualTo(WorkerThread.NEVER); // Nothing to publish.
   }
@@ -376,7 +378,7 @@ class MetadataPublisherTest {
   @Test
   void doesNotSignWhatWasRegisteredWithoutAToken() throws Exception {
     TestNode node = new TestNode("a");
-    node.services.register(service("web", List.of("v1")), Owner.ANYBODY);
+    node.services.registrar().register(service("web", List.of("v1")), Owner.ANYBODY);
     long unused = node.step();
     assertThat(node.tags(node)).containsExactly("v1");
     assertThat(sent).singleElement().matches(update -> update.signature().isEmpty());
@@ -385,15 +387,19 @@ class MetadataPublisherTest {
     sent.clear();
     signer = KEY::sign;
     TestNode signing = new TestNode("b");
-    signing.services.register(service("web", List.of("v1")), Owner.ANYBODY);
+    signing.services.registrar().register(service("web", List.of("v1")), Owner.ANYBODY);
     unused = signing.step();
     unused = signing.step();
     assertThat(sent).isEmpty();
     assertThat(log.lines()).filteredOn(line -> line.contains("set api.token")).hasSize(1);
     assertThat(signing.problems()).contains("set api.token");
 
-    signing.services.register(
-        new LocalService("other", "", "web", 81, null, List.of("v2"), Map.of(), List.of(), false));
+    signing
+        .services
+        .registrar()
+        .register(
+            new LocalService(
+                "other", "", "web", 81, null, List.of("v2"), Map.of(), List.of(), false));
     unused = signing.step();
     assertThat(sent).singleElement().matches(update -> update.signature().isPresent());
     assertThat(sent.get(0).content().orElseThrow().compact())
@@ -406,9 +412,11 @@ class MetadataPublisherTest {
     TestNode node = new TestNode("a");
     List<String> tags = IntStream.range(10, 26).mapToObj(i -> i + "x".repeat(480)).toList();
     for (int port = 1; port <= 20; port++) {
-      node.services.register(
-          new LocalService(
-              "a" + port, "", "a", port, null, tags, Map.of("n", "" + port), List.of(), false));
+      node.services
+          .registrar()
+          .register(
+              new LocalService(
+                  "a" + port, "", "a", port, null, tags, Map.of("n", "" + port), List.of(), false));
     }
     node.register("v1");
     assertThat(node.tags(node)).containsExactly("v1");
@@ -422,10 +430,21 @@ class MetadataPublisherTest {
     TestNode restarting = new TestNode("b");
     maxLength = 150;
     for (int port = 1; port <= 4; port++) {
-      boolean unusedResult = restarting.services.deregister("web");
-      restarting.services.register(
-          new LocalService(
-              "web", "", "web", port, null, List.of("x".repeat(70)), Map.of(), List.of(), false));
+      boolean unusedResult = restarting.services.registrar().deregister("web");
+      restarting
+          .services
+          .registrar()
+          .register(
+              new LocalService(
+                  "web",
+                  "",
+                  "web",
+                  port,
+                  null,
+                  List.of("x".repeat(70)),
+                  Map.of(),
+                  List.of(),
+                  false));
       long unused = restarting.step();
       assertThat(first.tags(restarting)).containsExactly("x".repeat(70));
     }
@@ -455,17 +474,19 @@ class MetadataPublisherTest {
   @Test
   void sendsWhatBelongsToAProductWithoutASubscription() throws Exception {
     TestNode node = new TestNode("a");
-    node.services.register(
-        new LocalService(
-            "x",
-            "crm",
-            "web",
-            80,
-            null,
-            List.of("v1"),
-            Map.of(),
-            List.of(),
-            /* configured= */ false));
+    node.services
+        .registrar()
+        .register(
+            new LocalService(
+                "x",
+                "crm",
+                "web",
+                80,
+                null,
+                List.of("v1"),
+                Map.of(),
+                List.of(),
+                /* configured= */ false));
     long unused = node.step();
     assertThat(sent).extracting(Update::key).containsExactly(new Key("crm", "service.web"));
     assertThat(node.replica.keeps("crm")).isTrue();

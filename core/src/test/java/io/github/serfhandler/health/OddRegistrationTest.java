@@ -45,18 +45,21 @@ class OddRegistrationTest {
     ManualClock clock = ManualClock.create();
     LocalServices services = open(clock, folder);
     services.adopt(TAGS);
-    services.register(
-        Services.web(80, Services.ttl("honest", Duration.ofMinutes(1), Duration.ZERO)));
+    services
+        .registrar()
+        .register(Services.web(80, Services.ttl("honest", Duration.ofMinutes(1), Duration.ZERO)));
     try {
-      services.register(
-          RegistrationBody.of(body.getBytes(UTF_8)).service("", Addresses.parse(address)),
-          Owner.ANYBODY);
+      services
+          .registrar()
+          .register(
+              RegistrationBody.of(body.getBytes(UTF_8)).service("", Addresses.parse(address)),
+              Owner.ANYBODY);
     } catch (IllegalArgumentException e) {
       assertThat(e.getMessage().lines()).as(body).hasSize(1);
     }
     int kept = services.services().size();
     for (HealthStatus status : List.of(HealthStatus.PASSING, HealthStatus.CRITICAL)) {
-      assertThat(services.report("honest", status, "\ud800")).isTrue();
+      assertThat(services.registrar().report("honest", status, "\ud800")).isTrue();
       services.start().forEach(check -> services.finish(check, CheckResult.of(status, "")));
       ServiceTags tags = services.next(TAGS);
       assertThat(services.remaining()).isNotNegative();
@@ -68,7 +71,7 @@ class OddRegistrationTest {
       JsonValue unused = JsonValue.parse(services.status(/* hasValues= */ false));
       clock.advance(Duration.ofSeconds(1));
     }
-    services.register(Services.web(81));
+    services.registrar().register(Services.web(81));
     assertThat(open(clock, folder).services()).as(body).hasSize(kept + 1);
     clock.advance(Duration.ofDays(400));
     services.start().forEach(check -> services.finish(check, null));

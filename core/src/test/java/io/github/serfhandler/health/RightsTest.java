@@ -111,10 +111,10 @@ class RightsTest {
     api.addChangesTo((method, path, handler) -> handlers.put(method + " " + path, handler));
     services.adopt(tags);
     services.configure(List.of(service("settings", 1)));
-    services.register(service("root", 2), ROOT);
-    services.register(service("alice", 3), ALICE);
-    services.register(service("anybody", 4), Owner.ANYBODY);
-    services.addCheck("", check("disk"), ROOT);
+    services.registrar().register(service("root", 2), ROOT);
+    services.registrar().register(service("alice", 3), ALICE);
+    services.registrar().register(service("anybody", 4), Owner.ANYBODY);
+    services.registrar().addCheck("", check("disk"), ROOT);
     report(Owner.OPERATOR, "settings");
     report(ROOT, "root", "disk");
     report(ALICE, "alice");
@@ -148,7 +148,7 @@ class RightsTest {
   private void report(Owner by, String... names) {
     for (String name : names) {
       String check = name.equals("disk") ? name : "check-" + name;
-      assertThat(services.report(check, HealthStatus.PASSING, "", by)).isTrue();
+      assertThat(services.registrar().report(check, HealthStatus.PASSING, "", by)).isTrue();
     }
   }
 

@@ -93,8 +93,10 @@ class ServiceMonitorIT {
   @Test
   void warnsOfAHostNameWithoutAnAddressUntilItHasOne() {
     String json = "{\"Name\": \"db\", \"Port\": 80, \"Address\": \"late.example\"}";
-    services.register(RegistrationBody.of(json.getBytes(UTF_8)).service("", null).unresolved());
-    services.register(web(81));
+    services
+        .registrar()
+        .register(RegistrationBody.of(json.getBytes(UTF_8)).service("", null).unresolved());
+    services.registrar().register(web(81));
     await().untilAsserted(() -> assertThat(tags()).containsEntry("svc", "shop/web:81"));
     assertThat(monitor.problems())
         .containsExactly(
@@ -102,7 +104,7 @@ class ServiceMonitorIT {
                     Problem.Kind.SERVICE, "registered, but not announced: shop/db at late.example")
                 .because("its host name cannot be resolved")
                 .fix("add the name to DNS, or register an IP address"));
-    services.move("db", "late.example", null, service -> true);
+    services.registrar().move("db", "late.example", null, service -> true);
     assertThat(monitor.problems()).isEmpty();
     await().untilAsserted(() -> assertThat(tags().get("svc")).contains("shop/db:80"));
   }
@@ -132,14 +134,16 @@ class ServiceMonitorIT {
   @Test
   void announcesAServiceThatFailsAndReturns() throws Exception {
     RawServer server = serve(RawServer.status("200 OK"));
-    services.register(web(80, Services.check("a", CheckKind.HTTP, "http://" + server.place())));
+    services
+        .registrar()
+        .register(web(80, Services.check("a", CheckKind.HTTP, "http://" + server.place())));
     Map<String, String> up = Map.of("products", "shop", "svc", "shop/web:80");
     awaitTags(up);
     server.answer(RawServer.status("500 Error"));
     awaitTags(Map.of("products", "shop", "svc", "shop/web:80", "down", "shop/web:80"));
     server.answer(RawServer.status("200 OK"));
     awaitTags(up);
-    assertThat(services.deregister("web-80")).isTrue();
+    assertThat(services.registrar().deregister("web-80")).isTrue();
     awaitTags(Map.of("products", "shop", "svc", ","));
     assertThat(agent.requests("tags")).hasSize(4);
   }
@@ -147,8 +151,10 @@ class ServiceMonitorIT {
   @Test
   void changesNoTagWhenTheProcessRestarts() throws Exception {
     RawServer server = serve(RawServer.status("200 OK"));
-    services.register(web(80, Services.check("a", CheckKind.HTTP, "http://" + server.place())));
-    services.register(web(81, Services.check("b", CheckKind.TCP, "127.0.0.1:1")));
+    services
+        .registrar()
+        .register(web(80, Services.check("a", CheckKind.HTTP, "http://" + server.place())));
+    services.registrar().register(web(81, Services.check("b", CheckKind.TCP, "127.0.0.1:1")));
     await().until(() -> tags().getOrDefault("down", "").equals("shop/web:81"));
     await().until(() -> tags().get("svc").contains("shop/web:80"));
     int changes = agent.requests("tags").size();
@@ -172,7 +178,7 @@ class ServiceMonitorIT {
 
   @Test
   void announcesAgainAfterARestartOfTheAgent() {
-    services.register(web(80));
+    services.registrar().register(web(80));
     awaitTags(Map.of("products", "shop", "svc", "shop/web:80"));
     agent.members(SELF.withTag("role", "web"));
     awaitTags(Map.of("products", "shop", "svc", "shop/web:80", "role", "web"));
@@ -183,7 +189,7 @@ class ServiceMonitorIT {
     RawServer server = serve(RawServer.status("200 OK"));
     for (int port = 80; port < 83; port++) {
       String target = "http://" + server.place();
-      services.register(web(port, Services.check("c" + port, CheckKind.HTTP, target)));
+      services.registrar().register(web(port, Services.check("c" + port, CheckKind.HTTP, target)));
     }
     await().until(() -> tags().getOrDefault("svc", "").split(",", -1).length == 3);
     monitor.close();
@@ -202,16 +208,16 @@ class ServiceMonitorIT {
     long second = Duration.ofSeconds(1).toNanos();
     long now = System.nanoTime();
     for (int i = 1; i <= 3; i++) {
-      services.register(web(80 + i));
+      services.registrar().register(web(80 + i));
       assertThat(monitor.announce(now + i * second)).isPositive();
       assertThat(tags().get("svc")).endsWith(":" + (80 + i));
     }
-    services.register(web(84));
+    services.registrar().register(web(84));
     assertThat(monitor.announce(now + 5 * second)).isPositive();
     assertThat(agent.requests("tags")).hasSize(3);
     assertThat(monitor.announce(now + 6 * second)).isPositive();
     assertThat(tags().get("svc")).endsWith(":84");
-    services.register(web(85));
+    services.registrar().register(web(85));
     assertThat(monitor.announce(now + 10 * second)).isPositive();
     assertThat(agent.requests("tags")).hasSize(4);
     assertThat(monitor.announce(now + 11 * second)).isPositive();
@@ -228,10 +234,10 @@ class ServiceMonitorIT {
     long second = Duration.ofSeconds(1).toNanos();
     long now = System.nanoTime();
     for (int i = 1; i <= 9; i++) {
-      services.register(web(i));
+      services.registrar().register(web(i));
       now += 5 * second;
       assertThat(monitor.announce(now)).isPositive();
-      assertThat(services.deregister("web-" + (i - 1))).isEqualTo(i > 1);
+      assertThat(services.registrar().deregister("web-" + (i - 1))).isEqualTo(i > 1);
       now += second;
       assertThat(monitor.announce(now)).isPositive();
       assertThat(new ServiceTags(tags()).entries("svc")).containsExactly("shop/web:" + i);
@@ -244,7 +250,7 @@ class ServiceMonitorIT {
     Map<String, String> before = tags();
     services.onChange(() -> {});
     long now = System.nanoTime();
-    services.register(web(80));
+    services.registrar().register(web(80));
     assertThat(monitor.announce(now)).isPositive();
     agent.members(SELF.withTags(before));
     assertThat(monitor.announce(now + 1)).isPositive();
@@ -259,7 +265,7 @@ class ServiceMonitorIT {
     services.onChange(() -> {});
     long now = System.nanoTime();
     assertThat(monitor.announce(now)).isPositive();
-    services.register(web(80));
+    services.registrar().register(web(80));
     assertThat(monitor.announce(now + 1)).isPositive();
     assertThat(tags()).containsEntry("svc", "shop/web:80");
     assertThat(folder.resolve(".serf-handler/checks.json")).content().contains("shop/web:80");
@@ -293,8 +299,9 @@ class ServiceMonitorIT {
                     Services.check("endless", CheckKind.HTTP, "http://" + endless.place()),
                     Services.check("program", CheckKind.RUN, "/bin/sh", "-c", "yes; sleep 1000"))
                 .asConfigured()));
-    services.register(
-        web(81, Services.check("healthy", CheckKind.HTTP, "http://" + healthy.place())));
+    services
+        .registrar()
+        .register(web(81, Services.check("healthy", CheckKind.HTTP, "http://" + healthy.place())));
     await().until(() -> tags().getOrDefault("down", "").equals("shop/web:80"));
     await().until(() -> tags().getOrDefault("svc", "").contains("shop/web:81"));
     for (String one : List.of("hanging", "encrypted", "dripping", "endless", "program")) {
@@ -351,8 +358,12 @@ class ServiceMonitorIT {
   void endsACheckWhoseTimeoutIsOverAtItsStart() throws Exception {
     CountDownLatch never = new CountDownLatch(1);
     RawServer hanging = serve(out -> never.await());
-    services.register(
-        web(80, check("late", CheckKind.HTTP, Duration.ofNanos(1), "http://" + hanging.place())));
+    services
+        .registrar()
+        .register(
+            web(
+                80,
+                check("late", CheckKind.HTTP, Duration.ofNanos(1), "http://" + hanging.place())));
     await().until(() -> tags().getOrDefault("down", "").equals("shop/web:80"));
   }
 

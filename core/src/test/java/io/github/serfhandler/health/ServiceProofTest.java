@@ -25,7 +25,9 @@ class ServiceProofTest {
   void register() {
     services.onChange(() -> {}); // As a monitor does.
     services.adopt(new ServiceTags(Map.of("products", "shop")));
-    services.register(web(8080, Services.check("http", CheckKind.HTTP, "http://127.0.0.1:1/")));
+    services
+        .registrar()
+        .register(web(8080, Services.check("http", CheckKind.HTTP, "http://127.0.0.1:1/")));
   }
 
   /** Runs the checks that are due after this time; returns how many. */
@@ -73,7 +75,7 @@ class ServiceProofTest {
     ServiceProof all = services.proof(Set.of());
     all.begin();
     assertThat(all.result().reason()).contains("is critical");
-    services.drain("shop/web");
+    services.drainer().drain("shop/web");
     assertThat(all.result().reason()).isEmpty();
   }
 

@@ -71,29 +71,31 @@ class NodeRolloutsTest {
 
   @BeforeEach
   void publish() throws InterruptedException {
-    services.register(
-        new LocalService(
-            "web",
-            "shop",
-            "web",
-            8080,
-            null,
-            List.of(),
-            Map.of(),
-            List.of(
-                new CheckSpec(
-                    "ttl",
-                    "ttl",
-                    CheckKind.TTL,
-                    List.of(),
-                    Duration.ofHours(1),
-                    Duration.ofSeconds(1),
-                    1,
-                    1,
-                    Duration.ZERO,
-                    HealthStatus.PENDING,
-                    CheckOptions.NONE)),
-            false));
+    services
+        .registrar()
+        .register(
+            new LocalService(
+                "web",
+                "shop",
+                "web",
+                8080,
+                null,
+                List.of(),
+                Map.of(),
+                List.of(
+                    new CheckSpec(
+                        "ttl",
+                        "ttl",
+                        CheckKind.TTL,
+                        List.of(),
+                        Duration.ofHours(1),
+                        Duration.ofSeconds(1),
+                        1,
+                        1,
+                        Duration.ZERO,
+                        HealthStatus.PENDING,
+                        CheckOptions.NONE)),
+                false));
     report(HealthStatus.PASSING);
     files = ManagedFiles.start(List.of(), new FileStore(clock, notice -> {}), folder, log);
     open(Trust.EVERYONE);
@@ -121,7 +123,7 @@ class NodeRolloutsTest {
   }
 
   private void report(HealthStatus status) {
-    assertThat(services.report("ttl", status, "says " + status)).isTrue();
+    assertThat(services.registrar().report("ttl", status, "says " + status)).isTrue();
   }
 
   private static TurnQuery query(long number, Window window) {

@@ -319,10 +319,13 @@ class DashboardTest {
             1,
             Duration.ZERO,
             HealthStatus.PENDING);
-    services.register(
-        new LocalService(
-            "web1", "shop", "web", 80, null, List.of(), Map.of(), List.of(check), false));
-    assertThat(services.report("alive", HealthStatus.PASSING, "all 7 workers answer")).isTrue();
+    services
+        .registrar()
+        .register(
+            new LocalService(
+                "web1", "shop", "web", 80, null, List.of(), Map.of(), List.of(check), false));
+    assertThat(services.registrar().report("alive", HealthStatus.PASSING, "all 7 workers answer"))
+        .isTrue();
     work = work(new GroupStatus.Counters(1, 0, 1, 0, 0));
     show(member("a", ALIVE));
     JsonValue state = first();

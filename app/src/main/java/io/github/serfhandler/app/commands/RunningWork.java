@@ -185,7 +185,7 @@ final class RunningWork implements AutoCloseable {
               store,
               confDir,
               System.getLogger(ManagedFiles.class.getPackageName()));
-      files.drains(shared.services()::drainedAt);
+      files.drains(shared.services().drainer()::drainedAt);
       programs = new SupervisedPrograms(confDir, store, LOG);
       files.readers(programs);
       lifecycle.add(

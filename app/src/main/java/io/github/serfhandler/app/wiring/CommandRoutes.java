@@ -58,7 +58,7 @@ public final class CommandRoutes {
   private static String drain(JsonValue json, LocalServices services) {
     synchronized (services) { // The wait for it counts, too.
       boolean isLate = System.currentTimeMillis() > json.required(UNTIL).asLong();
-      return isLate ? "" : DrainOrder.of(json).applyTo(services).json().compact();
+      return isLate ? "" : services.drainer().apply(DrainOrder.of(json)).json().compact();
     }
   }
 

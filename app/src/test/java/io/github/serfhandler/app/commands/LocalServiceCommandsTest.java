@@ -152,9 +152,11 @@ class LocalServiceCommandsTest {
     LocalServices services = new LocalServices(Clock.systemUTC());
     services.open(Wiring.store(notice -> {}), directory);
     services.adopt(new ServiceTags(Map.of("products", "shop")));
-    services.register(
-        RegistrationBody.of("{\"Name\": \"My App\", \"Port\": 81}".getBytes(UTF_8))
-            .service("", null));
+    services
+        .registrar()
+        .register(
+            RegistrationBody.of("{\"Name\": \"My App\", \"Port\": 81}".getBytes(UTF_8))
+                .service("", null));
     return services;
   }
 
@@ -203,10 +205,10 @@ class LocalServiceCommandsTest {
     try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false);
         HttpServer server = socket(services)) {
       assertThat(lock).isNotNull();
-      long before = services.drainedAt();
+      long before = services.drainer().drainedAt();
       assertThat(withSocket("drain", "My App").err()).isEqualTo(place + " drained\n");
       assertThat(services.services().get(0).drained()).isTrue();
-      assertThat(services.drainedAt()).isNotEqualTo(before);
+      assertThat(services.drainer().drainedAt()).isNotEqualTo(before);
       assertThat(conf.resolve(".serf-handler/drained.json")).content().contains("shop/");
       assertThat(withSocket("checks").out()).containsPattern(place + " +drained ");
       assertThat(withSocket("undrain", "My App").err()).isEqualTo(place + " undrained\n");
@@ -220,7 +222,7 @@ class LocalServiceCommandsTest {
           .as("after the command has given up")
           .contains(" 409 ");
       assertThat(drain(server.address(), Long.MAX_VALUE)).as("with the token").contains(" 403 ");
-      assertThat(services.isNodeDrained()).isFalse();
+      assertThat(services.drainer().isNodeDrained()).isFalse();
     }
   }
 
@@ -279,7 +281,7 @@ class LocalServiceCommandsTest {
       assertThat(lock).isNotNull();
       assertThat(withSocket("drain", "--timeout=1s").err()).isEqualTo("shop/web:80 drained\n");
       assertThat(server.requests()).as("whose directory it is, and the order").isEqualTo(2);
-      assertThat(services.isNodeDrained()).isFalse();
+      assertThat(services.drainer().isNodeDrained()).isFalse();
     }
   }
 
