@@ -42,11 +42,15 @@ final class AgentEndpoints {
     server.route("GET", "/v1/agent/self", plain(AgentEndpoints::self));
     server.route("GET", "/v1/agent/members", this::members);
     // Consul answers these without a token, and clients ask for them to see whether it runs.
-    server.openRoute("/v1/status/leader", plain((data, out) -> out.quoted(leader(data))));
+    server.openRoute("GET", "/v1/status/leader", plain((data, out) -> out.quoted(leader(data))));
     server.openRoute(
-        "/v1/status/peers", plain((data, out) -> AnswerWriter.texts(out, List.of(leader(data)))));
+        "GET",
+        "/v1/status/peers",
+        plain((data, out) -> AnswerWriter.texts(out, List.of(leader(data)))));
     server.openRoute(
-        "/v1/catalog/datacenters", plain((data, out) -> AnswerWriter.texts(out, data.names())));
+        "GET",
+        "/v1/catalog/datacenters",
+        plain((data, out) -> AnswerWriter.texts(out, data.names())));
   }
 
   /** Writes the answer to a request without parameters. */

@@ -275,9 +275,9 @@ public final class HttpServer implements AutoCloseable {
     return add(method, path, new Route(handler, false, maxBodyBytes));
   }
 
-  /** Adds a {@code GET} route that needs no token; for the state of the process only. */
-  public HttpServer openRoute(String path, RequestHandler handler) {
-    return add("GET", path, new Route(handler, true, options.maxBodyBytes()));
+  /** Adds a route that needs no token; for the state of the process only. */
+  public HttpServer openRoute(String method, String path, RequestHandler handler) {
+    return add(method, path, new Route(handler, true, options.maxBodyBytes()));
   }
 
   /** Returns all routes, as {@code PUT /v1/agent/service/register}. */

@@ -26,6 +26,7 @@ public final class MonitoringRoutes {
           return ServerResponse.of("application/json", out.toByteArray()).now();
         });
     server.openRoute(
+        "GET",
         "/health/live",
         request ->
             metrics.isLive()
@@ -33,6 +34,7 @@ public final class MonitoringRoutes {
                 : ServerResponse.text(503, "no progress for 5 minutes; restart serf-handler")
                     .now());
     server.openRoute(
+        "GET",
         "/health/ready",
         request -> {
           Snapshot unused = snapshot(metrics);

@@ -97,9 +97,9 @@ public final class Dashboard implements AutoCloseable {
 
   /** Adds the page, which needs no token, and its data. */
   public void addTo(HttpServer server) {
-    server.openRoute("/", request -> files.enter(request, "start.html"));
-    server.openRoute("/ui", request -> files.enter(request, "index.html"));
-    server.openRoute(StaticFiles.FOLDER, files::get);
+    server.openRoute("GET", "/", request -> files.enter(request, "start.html"));
+    server.openRoute("GET", "/ui", request -> files.enter(request, "index.html"));
+    server.openRoute("GET", StaticFiles.FOLDER, files::get);
     server.route("GET", "/ui/data/state", request -> state.await(BlockingQuery.of(request)));
     server.route(
         "GET",

@@ -43,9 +43,9 @@ class HttpServerTest {
     server.route(
         "GET", "/fault", request -> CompletableFuture.failedFuture(new Error("on purpose")));
     server.route("GET", "/long", request -> text("0123456789".repeat(200)));
-    server.openRoute("/ui/", request -> text("a file"));
-    server.openRoute("/health/live", request -> text("ok"));
-    server.openRoute("/", request -> text(String.valueOf(request.header("accept"))));
+    server.openRoute("GET", "/ui/", request -> text("a file"));
+    server.openRoute("GET", "/health/live", request -> text("ok"));
+    server.openRoute("GET", "/", request -> text(String.valueOf(request.header("accept"))));
     server.start();
     return server;
   }
