@@ -411,4 +411,22 @@ class ConfigStoreTest {
   private Update stored() throws IOException {
     return Update.ofFile(Updates.SECURITY, Files.readAllBytes(file()));
   }
+
+  /** Without trusted keys, any member can take the last numbers of a key. */
+  @Test
+  void forgetsOnlyUnsignedVersionsThatLeaveNoRoom() throws Exception {
+    ConfigStore store = store(folder);
+    SigningKey signer = SigningKey.parse(SigningKey.generate("admin").text());
+    Update blocked = update("shop", "blocked", Version.MAX_NUMBER, "a");
+    Update signed = signer.sign(update("shop", "signed", Version.MAX_NUMBER, "a"));
+    Update low = update("shop", "low", Version.MAX_NUMBER / 2, "a");
+    assertThat(store.applyAll(List.of(blocked, signed, low), "test")).hasSize(3);
+    assertThat(store.forgetBlocked())
+        .singleElement()
+        .asString()
+        .startsWith("removed shop/blocked.json: its version is unsigned");
+    assertThat(store.newest(signed.key())).hasValue(signed.version());
+    assertThat(store.newest(low.key())).hasValue(low.version());
+    assertThat(store.apply(update("shop", "blocked", 1, "b"), "test").changed()).isTrue();
+  }
 }

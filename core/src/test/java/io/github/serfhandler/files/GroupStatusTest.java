@@ -1,5 +1,8 @@
 package io.github.serfhandler.files;
 
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.SortedMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.files.GroupStatus.FileStatus;
@@ -64,5 +67,16 @@ class GroupStatusTest {
                     "the command for changes of shop/*",
                     "the command for changes of shop/* failed: /bin/x status 1")))
         .containsExactly("the command for changes of shop/* fails: /bin/x status 1");
+  }
+
+  @Test
+  void namesOnlyChecksThatTheApplicationRejects() {
+    SortedMap<String, String> reasons = new TreeMap<>(Map.of("web1", "it answers 400"));
+    List<Unreached> unreached =
+        List.of(new Unreached("shop/web", reasons, true), new Unreached("shop/db", reasons, false));
+    assertThat(problems(new GroupStatus("a.cfg", List.of(), false, "", "", "", unreached, false, NONE)))
+        .singleElement()
+        .asString()
+        .startsWith("HAProxy cannot check shop/web: web1: it answers 400; set host");
   }
 }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.source;
 
+import io.github.serfhandler.config.Key;
 import static io.github.serfhandler.problem.Problem.Severity.CRITICAL;
 import static io.github.serfhandler.problem.Problem.Severity.WARNING;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -1117,6 +1118,25 @@ class SourceFollowerTest {
           .hasToString("memory has no configuration: " + Sources.KEY_RULE);
       node.report(store.put("shop/db", "{}"));
       assertThat(node.follower.problems()).isEmpty();
+    }
+  }
+
+  @Test
+  void leavesOutNewKeysBeyondItsMemoryAndFollowsTheOthers() throws Exception {
+    MemoryStore large = new MemoryStore(false);
+    large.put("shop/a", "{}");
+    try (WatchingNode node = node()) {
+      node.maxKeys = 1;
+      SourceFollower follower = node.follow(large);
+      node.list();
+      Duration unused = follower.follow();
+      large.put("shop/a", "{\"n\":2}");
+      large.put("shop/b", "{}");
+      unused = follower.follow();
+      unused = follower.follow();
+      assertThat(node.content("shop/a")).isEqualTo("{\"n\":2}");
+      assertThat(node.sent).doesNotContain(new Key("shop", "b"));
+      assertThat(node.warnings()).filteredOn(line -> line.contains("more than 1 keys")).hasSize(1);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.source;
 
+import io.github.serfhandler.config.KeyLimit;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.config.Broadcaster;
@@ -47,6 +48,9 @@ final class WatchingNode implements AutoCloseable {
   private final SerfClient client = SerfClient.open(SerfClientOptions.builder().build());
   private final ManualClock clock = ManualClock.create();
   private long now;
+
+  /** How many keys the stores that are followed from now on may have. */
+  int maxKeys = KeyLimit.inMemory();
 
   WatchingNode(Path directory, ConfigSource source, DeletePolicy deletes) {
     this(directory, source, deletes, UpdateValidator.ACCEPT_ALL, Optional.empty());
@@ -110,7 +114,7 @@ final class WatchingNode implements AutoCloseable {
         (other, preferred) -> {
           Path file =
               directory.resolve("watch/" + (preferred.isEmpty() ? "memory" : "other") + ".json");
-          SourceSnapshot snapshot = new SourceSnapshot(other.name(), files, file);
+          SourceSnapshot snapshot = new SourceSnapshot(other.name(), files, file, maxKeys);
           snapshot.load().ifPresent(lines::add);
           SourceFollower opened =
               new SourceFollower(

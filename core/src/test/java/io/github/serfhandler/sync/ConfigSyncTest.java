@@ -374,4 +374,31 @@ class ConfigSyncTest {
       awaitProduct("product" + i);
     }
   }
+
+  @Test
+  void logsOnceWhatSomebodyHasDoneToAFile() throws Exception {
+    BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+    replica.addListener(
+        new Replica.Listener() {
+          @Override
+          public void changed(Key key, Version version) {
+            seen.add(key.name() + " " + version.number());
+          }
+        });
+    assertThat(replica.store().apply(PeerNode.update("db", 1, 1), "test").changed()).isTrue();
+    look(seen, 1);
+    Files.writeString(confDir.resolve("shop/db.json"), "{");
+    Files.writeString(confDir.resolve("shop/hand.json"), "{\"_version\":1}");
+    for (int number = 2; number <= 4; number++) {
+      look(seen, number);
+    }
+    assertThat(log.lines())
+        .filteredOn(line -> line.contains("shop/db.json"))
+        .singleElement()
+        .asString()
+        .startsWith("WARNING shop/db.json is no valid configuration any more")
+        .contains("serf-handler config restore shop db");
+    assertThat(log.lines())
+        .containsOnlyOnce("INFO shop/hand.json was not published; it stays until an update");
+  }
 }

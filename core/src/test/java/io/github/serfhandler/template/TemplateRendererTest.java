@@ -209,4 +209,22 @@ class TemplateRendererTest {
             {"pool":{"max":50}} [1,2]
             """);
   }
+
+  @Test
+  void keepsTheTypesOfConfiguration() throws IOException {
+    Files.writeString(
+        Files.createDirectories(folder.resolve("shop")).resolve("app.json"),
+        "{\"_version\":1,\"debug\":false,\"share\":0.10,\"id\":12345678901234567890}");
+    Path template =
+        Files.writeString(
+            folder.resolve("a.peb"),
+            "{% set app = config('shop', 'app') %}"
+                + "{{ app.debug ? 'on' : 'off' }} {{ app.share }} {{ app.share < 1 }} {{ app.id }}");
+    TemplateRenderer renderer =
+        new TemplateRenderer(
+            template,
+            new PublishedConfig(List.of(folder), new FileStore(Clock.systemUTC(), line -> {})));
+    assertThat(Snapshots.text(renderer, Snapshots.fleet()))
+        .isEqualTo("off 0.10 true 12345678901234567890");
+  }
 }

@@ -44,6 +44,7 @@ class ValueTypesTest {
     "1.5s,1500ms",
     "1m30s,90s",
     "30 minutes,30m",
+    "2 hours,2h",
     "1d,24h",
     "PT30M,30m",
     "' 30s',30s"

@@ -120,6 +120,7 @@ class MemberChangeTest {
         "=5               | has an empty name",
         "pool.=5          | has an empty name",
         "'a=5             | has a quote that is not closed",
+        "'a'b=5           | a dot is missing after the quotes",
         "new=M\ufffdller  | LC_ALL=C.UTF-8",
       })
   void explainsWhatItDoesNotChange(String argument, String reason) {
