@@ -37,12 +37,6 @@ public record Announcement(
     }
   }
 
-  /** Creates one whose author is not known. */
-  public Announcement(
-      Key key, Version version, long size, Optional<String> signature, String holder) {
-    this(key, version, size, signature, holder, Authorship.UNKNOWN);
-  }
-
   @Override
   public String toString() {
     return key + " " + version;

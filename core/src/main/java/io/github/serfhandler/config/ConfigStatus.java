@@ -58,12 +58,6 @@ public record ConfigStatus(
     this(products, more, key, fleet, isRolling, false);
   }
 
-  /** The status on a node that takes changes in any way. */
-  public ConfigStatus(
-      List<ProductStatus> products, boolean more, Optional<KeyStatus> key, Optional<String> fleet) {
-    this(products, more, key, fleet, false);
-  }
-
   /**
    * Status of a product. Immutable.
    *

@@ -477,8 +477,7 @@ public final class HttpServer implements AutoCloseable {
           body -> {
             active.add(connection);
             return CompletableFuture.completedFuture(
-                    new ServerRequest(
-                        method, path, query, body, client, sender, waiting, headers::get))
+                    new ServerRequest(path, query, body, client, sender, waiting, headers::get))
                 .thenCompose(route.handler()::handle)
                 .whenComplete(
                     (answer, error) -> {

@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * A request to an {@link HttpServer}. Thread-safe, except its body.
  *
- * @param method {@code GET}, {@code PUT} or another one in upper case
  * @param path decoded, begins with {@code /}
  * @param query the decoded values of each parameter, at least one each; {@code ""} for none
  * @param body empty if there is none; the handler may change it
@@ -21,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ArrayRecordComponent") // Requests are never compared.
 public record ServerRequest(
-    String method,
     String path,
     Map<String, List<String>> query,
     byte[] body,

@@ -64,19 +64,6 @@ public record TurnQuery(
     }
   }
 
-  /** Creates a message that does not say how many nodes have the version. */
-  TurnQuery(
-      Key key,
-      Version version,
-      Optional<JsonObject> content,
-      Window window,
-      int turn,
-      String from,
-      String publisher,
-      Duration timeout) {
-    this(key, version, content, window, turn, from, publisher, timeout, 0, 0);
-  }
-
   /** Returns how far the version is. */
   RolloutProgress progress() {
     return new RolloutProgress(key, version.number(), having, nodes, from, window.isReturn());

@@ -29,7 +29,6 @@ class IndexedDataTest {
 
   private ServerRequest request() {
     return new ServerRequest(
-        "GET",
         "/",
         Map.of(),
         new byte[0],

@@ -119,7 +119,8 @@ class ReplicaTest implements Replica.Listener {
     Replica replica = replica(Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
     Update update = update(4);
     Announcement announcement =
-        new Announcement(update.key(), update.version(), 2000, Optional.empty(), "node1");
+        new Announcement(
+            update.key(), update.version(), 2000, Optional.empty(), "node1", Authorship.UNKNOWN);
     assertThatThrownBy(() -> replica.announced(announcement))
         .isInstanceOf(RejectedException.class)
         .hasMessageContaining("peer.secret_file");

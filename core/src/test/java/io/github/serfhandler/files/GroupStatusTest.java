@@ -1,8 +1,5 @@
 package io.github.serfhandler.files;
 
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.SortedMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.files.GroupStatus.FileStatus;
@@ -10,6 +7,9 @@ import io.github.serfhandler.files.GroupStatus.State;
 import io.github.serfhandler.problem.Problem;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class GroupStatusTest {
@@ -74,7 +74,9 @@ class GroupStatusTest {
     SortedMap<String, String> reasons = new TreeMap<>(Map.of("web1", "it answers 400"));
     List<Unreached> unreached =
         List.of(new Unreached("shop/web", reasons, true), new Unreached("shop/db", reasons, false));
-    assertThat(problems(new GroupStatus("a.cfg", List.of(), false, "", "", "", unreached, false, NONE)))
+    assertThat(
+            problems(
+                new GroupStatus("a.cfg", List.of(), false, "", "", "", unreached, false, NONE)))
         .singleElement()
         .asString()
         .startsWith("HAProxy cannot check shop/web: web1: it answers 400; set host");

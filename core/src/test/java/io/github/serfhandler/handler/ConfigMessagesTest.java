@@ -6,6 +6,7 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.config.Announcement;
+import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.ConfigMessage;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStore;
@@ -161,7 +162,8 @@ class ConfigMessagesTest {
   private static byte[] announcement(long version) {
     Version revision = update(version).version();
     return ConfigMessage.of(
-        new Announcement(new Key("shop", "db"), revision, 7, Optional.empty(), "holder"));
+        new Announcement(
+            new Key("shop", "db"), revision, 7, Optional.empty(), "holder", Authorship.UNKNOWN));
   }
 
   @Test

@@ -192,7 +192,6 @@ class RightsTest {
           .get(route)
           .handle(
               new ServerRequest(
-                  "PUT",
                   path + target[0],
                   target.length == 1 ? Map.of() : Map.of(target[1], List.of(target[2])),
                   sent.getBytes(UTF_8),

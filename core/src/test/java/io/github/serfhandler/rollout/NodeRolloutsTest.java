@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.config.Announcement;
+import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.PublicKey;
@@ -129,7 +130,16 @@ class NodeRolloutsTest {
   private static TurnQuery query(long number, Window window) {
     Update update = update(number);
     return new TurnQuery(
-        KEY, update.version(), update.content(), window, 1, "db1", "a", Duration.ofMinutes(1));
+        KEY,
+        update.version(),
+        update.content(),
+        window,
+        1,
+        "db1",
+        "a",
+        Duration.ofMinutes(1),
+        0,
+        0);
   }
 
   private TurnAnswer send(long number, Window window) throws InterruptedException {
@@ -166,7 +176,16 @@ class NodeRolloutsTest {
     Optional<JsonObject> content = window.needsContent() ? joint.content() : Optional.empty();
     TurnQuery query =
         new TurnQuery(
-            joint.key(), joint.version(), content, window, 1, "db1", "a", Duration.ofMinutes(1));
+            joint.key(),
+            joint.version(),
+            content,
+            window,
+            1,
+            "db1",
+            "a",
+            Duration.ofMinutes(1),
+            0,
+            0);
     return TurnAnswer.parse(node.answer(query.payload(Optional.empty()), "web1"));
   }
 
@@ -308,7 +327,9 @@ class NodeRolloutsTest {
             1,
             "db2",
             "b",
-            query.timeout());
+            query.timeout(),
+            0,
+            0);
     sendProgress(2, OTHERS, 7);
     TurnAnswer busy = TurnAnswer.parse(node.answer(other.payload(Optional.empty()), "web1"));
     assertThat(busy.state()).isEqualTo(State.BUSY);
@@ -330,7 +351,9 @@ class NodeRolloutsTest {
             0,
             "db1",
             name,
-            Duration.ofMinutes(1));
+            Duration.ofMinutes(1),
+            0,
+            0);
     return TurnAnswer.parse(node.answer(question.payload(Optional.empty()), "web1")).state();
   }
 
@@ -590,7 +613,7 @@ class NodeRolloutsTest {
     }
     TurnQuery deletion =
         new TurnQuery(
-            KEY, Version.ofDeletion(2), Optional.empty(), ALL, 1, "db1", "a", Duration.ZERO);
+            KEY, Version.ofDeletion(2), Optional.empty(), ALL, 1, "db1", "a", Duration.ZERO, 0, 0);
     assertThatThrownBy(() -> node.answer(deletion.payload(Optional.empty()), "web1"))
         .hasMessageContaining("c is missing");
   }
@@ -604,7 +627,9 @@ class NodeRolloutsTest {
         1,
         "db1",
         "a",
-        Duration.ofMinutes(1));
+        Duration.ofMinutes(1),
+        0,
+        0);
   }
 
   private TurnAnswer offer(long number, Window window) throws InterruptedException {
@@ -654,8 +679,22 @@ class NodeRolloutsTest {
   @Test
   void doesNotFetchAgainWhatIsPublishedAfterItsTurn() throws Exception {
     assertThat(send(2, ALL).state()).isEqualTo(State.LENT);
-    replica.announced(new Announcement(KEY, update(2).version(), 1_000, Optional.empty(), "db1"));
+    replica.announced(
+        new Announcement(
+            KEY, update(2).version(), 1_000, Optional.empty(), "db1", Authorship.UNKNOWN));
     assertThat(replica.store().newest(KEY)).hasValue(update(2).version());
     assertThat(replica.store().lent(KEY)).isEmpty();
+  }
+
+  @Test
+  void removesWhatWasOfferedBeforeARestart() throws Exception {
+    replica.store().offer(update(2));
+    node.close();
+    open(Trust.EVERYONE);
+    node.step();
+    assertThat(replica.store().offered()).containsExactly(KEY);
+    clock.advance(Duration.ofMinutes(2));
+    node.step();
+    assertThat(replica.store().offered()).isEmpty();
   }
 }

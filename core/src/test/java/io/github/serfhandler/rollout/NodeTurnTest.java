@@ -23,7 +23,7 @@ class NodeTurnTest {
 
   private static TurnQuery query(Version version, Window window, String publisher) {
     return new TurnQuery(
-        KEY, version, Optional.empty(), window, 3, "db1", publisher, Duration.ofMinutes(1));
+        KEY, version, Optional.empty(), window, 3, "db1", publisher, Duration.ofMinutes(1), 0, 0);
   }
 
   private Action hear(Version version, Window window, String publisher, long now) {
@@ -106,7 +106,7 @@ class NodeTurnTest {
   void thePublisherCannotChangeTheTimeout() {
     take(0);
     TurnQuery changed =
-        new TurnQuery(KEY, NEW, Optional.empty(), ALL, 3, "db1", "a", Duration.ZERO);
+        new TurnQuery(KEY, NEW, Optional.empty(), ALL, 3, "db1", "a", Duration.ZERO, 0, 0);
     assertThat(node.heard(changed, OLD, "0web1", "", SECOND)).isEqualTo(Action.NONE);
     assertThat(node.observe(Effects.PENDING, "starting", 59 * SECOND)).isEqualTo(Action.NONE);
   }
@@ -125,7 +125,9 @@ class NodeTurnTest {
             2,
             "db1",
             "a",
-            Duration.ofMinutes(1));
+            Duration.ofMinutes(1),
+            0,
+            0);
     assertThat(node.heard(old, OLD, "0web1", "", 100 * SECOND)).isEqualTo(Action.NONE);
     assertThat(node.isLent()).isTrue();
     assertThat(node.remaining(100 * SECOND)).isEqualTo(260 * SECOND);

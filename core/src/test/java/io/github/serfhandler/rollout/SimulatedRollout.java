@@ -241,7 +241,9 @@ final class SimulatedRollout {
               step.turn(),
               "node0",
               "p" + number,
-              Duration.ofMinutes(2));
+              Duration.ofMinutes(2),
+              0,
+              0);
       for (SimulatedNode node : nodes) {
         if (arrives(node)) {
           at(now + Gossip.delay(nodes.size(), random), () -> receive(node, query, number));

@@ -1,12 +1,12 @@
 package io.github.serfhandler.source;
 
-import io.github.serfhandler.config.Key;
 import static io.github.serfhandler.problem.Problem.Severity.CRITICAL;
 import static io.github.serfhandler.problem.Problem.Severity.WARNING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.groups.Tuple.tuple;
 
 import io.github.serfhandler.config.ConfigMessage;
+import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.SigningKey;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;

@@ -1,12 +1,12 @@
 package io.github.serfhandler.source;
 
-import io.github.serfhandler.config.KeyLimit;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.config.Broadcaster;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KeyLimit;
 import io.github.serfhandler.config.Publisher;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.SigningKey;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.config.Announcement;
+import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
@@ -36,7 +37,8 @@ class PeerFetcherTest {
 
   private static Announcement announcement(Update update) {
     long size = update.content().orElseThrow().canonical().length;
-    return new Announcement(update.key(), update.version(), size, Optional.empty(), "node0");
+    return new Announcement(
+        update.key(), update.version(), size, Optional.empty(), "node0", Authorship.UNKNOWN);
   }
 
   @Test

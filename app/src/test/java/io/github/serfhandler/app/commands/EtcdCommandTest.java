@@ -343,7 +343,7 @@ class EtcdCommandTest {
   void signsForTheFleetOfTheNodes() throws IOException {
     Path key = Files.writeString(temp.resolve("key"), SigningKey.generate("ops").text());
     Optional<String> identity = FleetIdentity.of("production").known();
-    ConfigStatus status = new ConfigStatus(List.of(), false, Optional.empty(), identity);
+    ConfigStatus status = new ConfigStatus(List.of(), false, Optional.empty(), identity, false);
     try (FakeFleet fleet = new FakeFleet().status("node2", status)) {
       run(v2("set", "/shop/db", "12", OK), fleet.option(), "--signing-key=" + key)
           .assertPropagated();

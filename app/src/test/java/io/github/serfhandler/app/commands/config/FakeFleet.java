@@ -189,7 +189,7 @@ public final class FakeFleet implements AutoCloseable {
 
   private static byte[] answer(
       List<ConfigStatus.ProductStatus> products, Optional<ConfigStatus.KeyStatus> key) {
-    return new ConfigStatus(products, false, key, Optional.empty()).payload();
+    return new ConfigStatus(products, false, key, Optional.empty(), false).payload();
   }
 
   public FakeFleet status(String node, ConfigStatus answer) {

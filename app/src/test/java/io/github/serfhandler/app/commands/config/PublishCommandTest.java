@@ -125,7 +125,7 @@ class PublishCommandTest {
             held.signature(),
             false);
     for (String node : List.of("node1", "node2", "node10")) {
-      fleet.status(node, new ConfigStatus(List.of(), false, Optional.of(status), identity));
+      fleet.status(node, new ConfigStatus(List.of(), false, Optional.of(status), identity, false));
     }
   }
 
@@ -687,7 +687,7 @@ class PublishCommandTest {
   void signsForTheFleetThatNodesOfOtherProductsName() throws IOException {
     Path key = Files.writeString(folder.resolve("ops.key"), SigningKey.generate("ops").text());
     Optional<String> identity = FleetIdentity.of("production").known();
-    fleet.status("other", new ConfigStatus(List.of(), false, Optional.empty(), identity));
+    fleet.status("other", new ConfigStatus(List.of(), false, Optional.empty(), identity, false));
     fleet.ignoresOneQuery(); // About the key.
     publish("--version=1", "--signing-key=" + key).assertDone();
     assertThat(FakeFleet.message(fleet.event()).update().signature().orElseThrow())

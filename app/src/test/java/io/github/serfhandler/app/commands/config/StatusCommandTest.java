@@ -81,7 +81,8 @@ class StatusCommandTest {
   /** Each product that has no room in an answer needs a question of its own. */
   @Test
   void waitsOnlyOnceForASilentNode() {
-    ConfigStatus full = new ConfigStatus(List.of(), true, Optional.empty(), Optional.empty());
+    ConfigStatus full =
+        new ConfigStatus(List.of(), true, Optional.empty(), Optional.empty(), false);
     fleet.status("node1", full).status("node2", full);
     assertThat(status().out()).containsPattern("node10 +shop .* silent");
     assertThat(fleet.queries("config_status"))
@@ -153,7 +154,8 @@ class StatusCommandTest {
             List.of(new ProductStatus("blog", 1, TWO, 0, 0, 1)),
             true,
             Optional.empty(),
-            Optional.empty());
+            Optional.empty(),
+            false);
     fleet.status("node2", cut);
     assertThat(status().out()).contains("blog");
     assertThat(fleet.queries("config_status"))
