@@ -45,10 +45,13 @@ class DrainIT {
         Files.writeString(
             settings(),
             """
+            api.socket: FOLDER/api.sock
             files.render:
               - {format: env, path: FOLDER/env, wait: 0s, reload: [test, "!", -e, FOLDER/broken]}
             """
                 .replace("FOLDER", folder.toString()));
+    // As on a full disk: only the agent itself can tell the command why about its files.
+    Files.createDirectories(folder.resolve("user/.serf-handler/files.json/blocked"));
     PackagedProgram unused =
         PROGRAMS.start(
             "agent",
