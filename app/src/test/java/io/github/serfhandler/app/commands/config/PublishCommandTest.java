@@ -445,10 +445,10 @@ class PublishCommandTest {
     for (String node : List.of("node1", "node2")) {
       fleet.holds(node, 12).answer("config_updated", node, "ok");
     }
-    fleet.isSlow("node10").holds("node10", 12).answer("config_updated", "node10", "error: full");
-    Run run = publish("--wait");
+    fleet.isSlow("node10").holds("node10", 12);
+    Run run = publish("--wait", "--timeout=300ms");
     assertThat(run.status()).as(run.toString()).isEqualTo(1);
-    assertThat(run.out()).containsPattern("node10 +rejected +full");
+    assertThat(run.out()).containsPattern("node10 +silent ");
   }
 
   /** Returns the file that says so. */
