@@ -96,6 +96,13 @@ class OtherVersionsTest {
   }
 
   @Test
+  void takesARecordBackForTheHistory() throws Exception {
+    Files.writeString(broken, RECORD);
+    Files.write(file, version(2, "b").fileBytes());
+    assertThat(numbers(store())).containsExactly(2L, 1L);
+  }
+
+  @Test
   void takesARecordBackBeforeAnUpdate() throws Exception {
     Files.writeString(broken, DELETED);
     assertThat(store().apply(version(1, "a"), "test").changed()).isFalse();

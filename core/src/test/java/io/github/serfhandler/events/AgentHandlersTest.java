@@ -911,4 +911,28 @@ class AgentHandlersTest {
     assertThat(answers.take()).isEqualTo("agent ok");
     restarted.countDown();
   }
+
+  @Test
+  void passesEachQueryOfOtherNodesToWhoKnowsTheAnswer() {
+    passed(member("self"));
+    List<String> names =
+        List.of("services_down", "node_status", "service_uses", "service_reach", "node_handlers");
+    names.forEach(name -> query(name, "web1"));
+    assertThat(answers).as("while another process answers").isEmpty();
+    queues.answerQueries(
+        query -> "",
+        () -> "reasons".getBytes(UTF_8),
+        asker -> ("status for " + asker).getBytes(UTF_8),
+        query -> query.name().getBytes(UTF_8));
+    names.forEach(name -> query(name, "web1"));
+    query("members_failed", "");
+    assertThat(answers)
+        .containsExactly(
+            "agent reasons",
+            "agent status for web1",
+            "agent service_uses",
+            "agent service_reach",
+            "agent node_handlers",
+            "agent {\"failed\":[],\"more\":false}");
+  }
 }

@@ -15,6 +15,8 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -190,5 +192,21 @@ class ManagedFilesTest {
     System.Logger log = System.getLogger("test");
     ManagedFiles.start(List.of(), store, folder, log).close();
     assertThat(status).doesNotExist();
+  }
+
+  /** A container sees only the inode that was mounted into it. */
+  @Test
+  void setsTheModeOfAFileThatIsWrittenInPlace() throws IOException {
+    Path path = Files.writeString(folder.resolve("mounted"), "old");
+    Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-r--r--"));
+    Object inode = Files.getAttribute(path, "unix:ino");
+    FileAccess access = new FileAccess(OptionalInt.of(0640), Optional.empty(), Optional.empty());
+    FileSpec spec = FileSpec.of(path, new TextRenderer()).inPlace().access(access).build();
+    ManagedFile file = new ManagedFile(spec, store, store.originals(folder.resolve("own")));
+    assertThat(file.update(TextRenderer.snapshot("10.0.0.1"), new Utf8Buffer(), store.batch()))
+        .isEqualTo(WriteResult.UPDATED);
+    assertThat(Files.getAttribute(path, "unix:ino")).isEqualTo(inode);
+    assertThat(Files.getPosixFilePermissions(path))
+        .isEqualTo(PosixFilePermissions.fromString("rw-r-----"));
   }
 }

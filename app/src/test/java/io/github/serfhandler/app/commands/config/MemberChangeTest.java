@@ -105,6 +105,7 @@ class MemberChangeTest {
         "pool=5           | it is an object, and the new value is not; to change one of its members, write pool.NAME=VALUE",
         "hosts=db1,db2,db3 | to add an element, write hosts+=VALUE; to replace all, write 'hosts:=[\"db1\",\"db2\",\"db3\"]'",
         "hosts=80         | to replace all, write 'hosts:=[\"80\"]'",
+        "ports=80         | to replace all, write 'ports:=[80]'",
         "ports=80, 81     | to replace all, write 'ports:=[80,81]'",
         "ports+=x         | cannot add to ports: its last element is a number, and the new one is not; write all of them as JSON: 'ports:=[...]'",
         "new=[a,b]        | the value begins as JSON, but is none (line 1, column 2",
