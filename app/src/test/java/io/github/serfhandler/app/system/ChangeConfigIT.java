@@ -118,7 +118,8 @@ class ChangeConfigIT {
             """
             head -n 1 "$2" >> seen
             dirname "$2" > folder
-            if grep -q 5432 "$2"; then sed -i 's/5432/"high"/' "$2"; else sed -i 's/"high"/5433/' "$2"; fi
+            # Not the first line: it names a temporary folder, whose number may contain 5432.
+            sed -i '2,$ {s/"high"/5433/; s/5432/"high"/}' "$2"
             """);
     assertThat(edit.status()).as(edit.toString()).isZero();
     assertThat(edit.out()).contains("published p/edited version 2 (event");
