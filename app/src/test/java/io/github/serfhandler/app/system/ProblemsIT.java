@@ -158,7 +158,7 @@ class ProblemsIT {
                   "its check rejects it: unknown keyword foo",
                   "no such unit",
                   "cannot announce shop/webserver:80");
-          PackagedProgram doctor = programs.run("doctor", config);
+          Run doctor = Run.of("doctor", config);
           assertThat(doctor.status()).isEqualTo(1);
           String metrics = metrics(api);
           for (Problem problem : problems) {
@@ -211,11 +211,11 @@ class ProblemsIT {
                 SerfOptions.named("apart")));
     SerfNode here = nodes.get(0);
     int api = FreePort.find();
-    ServerSocket web = new ServerSocket(0);
+    ServerSocket web = new ServerSocket(FreePort.find()); // It is opened again later.
     write(
         "here.yml",
         """
-        services: [{name: shop/web, port: %1$d, checks: [{tcp: "127.0.0.1:%1$d", interval: 1s}]}]
+        services: [{name: shop/web, port: %1$d, checks: [{tcp: "127.0.0.1:%1$d", interval: 1s, timeout: 30s}]}]
         uses: [shop/web]
         """
             .formatted(web.getLocalPort()));
