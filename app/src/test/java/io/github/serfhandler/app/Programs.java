@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -47,15 +48,20 @@ public final class Programs
           "-Xlog:disable",
           "-Xmx64m",
           "-Xss256k",
+          // An archive of classes at its original address does not have to be relocated.
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:ArchiveRelocationMode=0",
           "-Djdk.lang.Process.launchMechanism=FORK");
 
   private final List<PackagedProgram> started = new ArrayList<>();
-  private final Path folder;
+  private @Nullable Path folder;
   private boolean forClass;
 
-  public Programs() {
+  /** Not made before it is needed: JUnit also creates this object for tests that it then skips. */
+  private Path folder() {
     try {
-      folder = Files.createTempDirectory("programs");
+      folder = folder == null ? Files.createTempDirectory("programs") : folder;
+      return folder;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -105,12 +111,12 @@ public final class Programs
   }
 
   private PackagedProgram launch(List<String> command, Consumer<ProcessBuilder> changes) {
-    ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
+    ProcessBuilder builder = new ProcessBuilder(command).directory(folder().toFile());
     builder.environment().keySet().removeIf(Programs::couldChangeTheRun);
     // Not the settings of a service installed on this machine.
     builder.environment().put("SERF_HANDLER_CONFIG", "/dev/null");
-    Path out = folder.resolve(started.size() + ".out");
-    Path err = folder.resolve(started.size() + ".err");
+    Path out = folder().resolve(started.size() + ".out");
+    Path err = folder().resolve(started.size() + ".err");
     builder.redirectOutput(out.toFile()).redirectError(err.toFile());
     builder.redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
     changes.accept(builder);
@@ -233,12 +239,14 @@ public final class Programs
   void close() {
     started.forEach(PackagedProgram::close);
     started.clear();
+    if (folder == null) {
+      return;
+    }
     try (Stream<Path> files = Files.walk(folder)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        if (!file.equals(folder)) {
-          Files.delete(file);
-        }
+        Files.delete(file);
       }
+      folder = null;
     } catch (IOException e) {
       throw new UncheckedIOException("cannot delete the files of the programs", e);
     }
@@ -250,17 +258,15 @@ public final class Programs
   }
 
   @Override
-  public void afterEach(ExtensionContext context) throws IOException {
+  public void afterEach(ExtensionContext context) {
     if (!forClass) {
       close();
-      Files.delete(folder);
     }
   }
 
   @Override
-  public void afterAll(ExtensionContext context) throws IOException {
+  public void afterAll(ExtensionContext context) {
     close();
-    Files.delete(folder);
   }
 
   @Override

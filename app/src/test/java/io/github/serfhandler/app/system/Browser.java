@@ -37,6 +37,16 @@ final class Browser implements AutoCloseable {
     Waiting.until("chromedriver", () -> assertThat(send("GET", "/status", null)).isNotNull());
     List<String> arguments =
         new ArrayList<>(List.of("--headless=new", "--disable-gpu", "--disable-dev-shm-usage"));
+    // One process for all pages, and none for the browser's own window.
+    arguments.addAll(
+        List.of(
+            "--renderer-process-limit=1",
+            "--disable-site-isolation-trials",
+            "--disable-extensions",
+            "--in-process-gpu",
+            "--disable-features=BackForwardCache,SpareRendererForSitePerProcess,"
+                + "ProactivelySwapBrowsingInstance,WebUIOmniboxPopup,WebUIOmniboxAimPopup,"
+                + "PreloadTopChromeWebUI"));
     if ("root".equals(System.getProperty("user.name"))) {
       arguments.add("--no-sandbox"); // Chromium refuses to start otherwise.
     }
