@@ -130,6 +130,7 @@ public final class Programs
       }
       PackagedProgram program = new PackagedProgram(command, process, out, err);
       started.add(program);
+      Orphans.prevent(program.process());
       return program;
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start " + command, e);
