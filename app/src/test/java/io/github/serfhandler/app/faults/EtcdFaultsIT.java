@@ -15,45 +15,55 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills and stops etcd and its watchers while values are put. */
+/** Kills and stops etcd and its watchers while values are put. All faults hit one fleet. */
 class EtcdFaultsIT {
   /** Longer than the timeout of a request to etcd. */
   private static final Duration LONG = Duration.ofSeconds(8);
 
-  @RegisterExtension final SerfCluster serf = SerfCluster.create();
+  @RegisterExtension static final SerfCluster serf = SerfCluster.create();
 
-  @RegisterExtension final Programs programs = new Programs();
+  @RegisterExtension static final Programs programs = new Programs();
 
-  @TempDir Path temp;
+  @TempDir static Path temp;
 
-  private EtcdNode etcd;
-  private StoreFleet fleet;
-  private List<SerfNode> nodes = List.of();
+  /** The last value of each key. */
+  private static final Map<String, String> VALUES = new TreeMap<>();
 
-  @BeforeEach
-  void start() throws IOException {
+  private static EtcdNode etcd;
+  private static StoreFleet fleet;
+  private static List<SerfNode> nodes = List.of();
+  private static SerfNode coordinator;
+
+  /** The watcher on the coordinator. */
+  private static PackagedProgram first;
+
+  @BeforeAll
+  static void start() throws IOException {
     etcd = EtcdNode.start(Files.createDirectory(temp.resolve("etcd")));
     fleet = new StoreFleet(serf, programs, temp, "--config-sync-max=5s");
     nodes = fleet.start("a", "b");
+    coordinator = fleet.coordinator("w1");
+    first = watch(coordinator);
   }
 
-  @AfterEach
-  void stop() {
+  @AfterAll
+  static void stop() {
     etcd.close();
   }
 
-  private PackagedProgram watch(SerfNode node) {
+  private static PackagedProgram watch(SerfNode node) {
     return fleet.watch(node, "etcd", "--endpoints=" + etcd.endpoint());
   }
 
-  private void assertAllHold(EtcdPuts puts) {
-    Map<String, String> last = puts.finish(etcd);
-    fleet.awaitContents(last);
+  private static void assertAllHold(EtcdPuts puts) {
+    VALUES.putAll(puts.finish(etcd));
+    fleet.awaitContents(VALUES);
     for (SerfNode node : nodes) {
       assertThat(new Remains(temp.resolve(node.name())).damage()).isEmpty();
     }
@@ -63,7 +73,7 @@ class EtcdFaultsIT {
   @Fault("SIGKILL of etcd")
   void allNodesGetTheLastValuesWhenEtcdIsKilled(Trial trial) {
     Random random = trial.random();
-    PackagedProgram watcher = watch(fleet.coordinator("w")).awaitErr("following");
+    PackagedProgram watcher = first.awaitErr("following");
     int kills = trial.rounds(2, 15);
     try (EtcdPuts puts = EtcdPuts.into(etcd)) {
       for (int i = 0; i < kills; i++) {
@@ -84,7 +94,7 @@ class EtcdFaultsIT {
   @Fault("SIGSTOP of etcd")
   void allNodesGetTheLastValuesWhenEtcdIsStopped(Trial trial) {
     Random random = trial.random();
-    PackagedProgram watcher = watch(fleet.coordinator("w")).awaitErr("following");
+    PackagedProgram watcher = first.awaitErr("following");
     int stops = trial.rounds(2, 10);
     try (EtcdPuts puts = EtcdPuts.into(etcd)) {
       for (int i = 0; i < stops; i++) {
@@ -109,8 +119,8 @@ class EtcdFaultsIT {
   @Fault("SIGKILL of watch etcd")
   void allNodesGetTheLastValuesWhenAWatcherIsKilled(Trial trial) {
     Random random = trial.random();
-    SerfNode[] places = {fleet.coordinator("w1"), fleet.coordinator("w2")};
-    PackagedProgram[] watchers = {watch(places[0]).awaitErr("following"), watch(places[1])};
+    SerfNode[] places = {coordinator, fleet.coordinator("w2")};
+    PackagedProgram[] watchers = {first.awaitErr("following"), watch(places[1])};
     int kills = trial.rounds(2, 25);
     try (EtcdPuts puts = EtcdPuts.into(etcd)) {
       for (int i = 0; i < kills; i++) {
@@ -126,6 +136,9 @@ class EtcdFaultsIT {
         assertThat(watcher.logged("ERROR")).isEmpty();
       }
       trial.report("%d kills, %d values put, every last one on every node", kills, puts.puts());
+    } finally {
+      first = watchers[0];
+      watchers[1].process().destroyForcibly();
     }
   }
 }

@@ -26,6 +26,9 @@ final class EtcdPuts implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final Duration LAST_TIMEOUT = Duration.ofMinutes(2);
 
+  /** No value comes twice, so that one of an earlier fault does not count. */
+  private static final AtomicLong NUMBERS = new AtomicLong();
+
   private final URI target;
   private final HttpClient http = HttpClient.newBuilder().connectTimeout(TIMEOUT).build();
   private final Thread thread;
@@ -70,9 +73,8 @@ final class EtcdPuts implements AutoCloseable {
   }
 
   private void run() {
-    long number = 0;
     while (!closing) {
-      number++;
+      long number = NUMBERS.incrementAndGet();
       String key = "key" + number % KEYS;
       String value = "{\"n\":" + number + "}";
       while (!put("/p/" + key, value)) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.app.system.ConfDir;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
@@ -74,36 +75,34 @@ class HostileMemberIT {
 
   /** Creates the key pair of an operator and returns the public key. */
   private String keygen() {
-    PackagedProgram keygen =
-        programs.run("config", "keygen", "ops", "--out=" + temp.resolve("ops.key"));
+    Run keygen = Run.of("config", "keygen", "ops", "--out=" + temp.resolve("ops.key"));
     assertThat(keygen.status()).as(keygen.toString()).isZero();
     return keygen.out().strip();
   }
 
-  private PackagedProgram publish(SerfNode by, String publicKey, String value, String... options) {
+  private void publish(SerfNode by, String publicKey, String value, String... options) {
     Path content = temp.resolve(value + ".json");
     try {
       Files.writeString(content, "{\"text\":\"" + value + "\"}");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    PackagedProgram program =
-        programs.run(
-            builder -> builder.redirectInput(content.toFile()),
+    Run run =
+        Run.of(
             Stream.concat(
                     Stream.of(
                         "config",
                         "publish",
                         "p",
                         "db",
+                        content.toString(),
                         "--rpc-addr=" + by.rpcAddr(),
                         "--conf-dir=" + temp.resolve("ops-" + by.name()),
                         "--trusted=" + publicKey,
                         "--signing-key=" + temp.resolve("ops.key")),
                     Stream.of(options))
                 .toArray(String[]::new));
-    assertThat(program.status()).as(program.toString()).isZero();
-    return program;
+    assertThat(run.status()).as(run.toString()).isZero();
   }
 
   private void awaitValue(String value) {

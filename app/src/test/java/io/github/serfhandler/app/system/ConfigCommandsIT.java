@@ -13,6 +13,8 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Update;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import java.io.IOException;
@@ -136,11 +138,34 @@ class ConfigCommandsIT {
   }
 
   @Test
-  void showsAndRestoresEditedFiles() throws IOException {
+  void publishesStandardInputAndRestoresEditedFiles() throws IOException {
     ConfigFleet fleet = new ConfigFleet(serf, programs, temp);
     List<SerfNode> nodes = fleet.start("a", "b");
     SerfNode a = nodes.get(0);
-    done(config(fleet, a, "publish p db --wait", content("{\"port\": 5432}")));
+    Path input = temp.resolve("in");
+    Files.writeString(input, "{\"port\": 5432}");
+    PackagedProgram program =
+        programs.run(
+            child -> child.redirectInput(input.toFile()),
+            "config",
+            "publish",
+            "p",
+            "db",
+            "--wait",
+            Waiting.PATIENT,
+            "--rpc-addr=" + a.rpcAddr(),
+            fleet.conf(a).option());
+    assertThat(program.status()).as(program.toString()).isZero();
+    assertThat(program.out()).startsWith("published p/db version 1 (");
+    programs
+        .run("config", "publish", "p", "db", "-", "--rpc-addr=" + a.rpcAddr())
+        .assertFailed("standard input: is empty; a JSON object is expected");
+
+    Path unused = Files.copy(input, temp.resolve("db.json"));
+    programs
+        .run(child -> child.directory(temp.toFile()), "config", "publish", "p", "db.json")
+        .assertFailed("no KEY is given before the file; use: serf-handler config publish p KEY db");
+
     Path file = fleet.conf(nodes.get(1)).file("p/db.json");
     Files.writeString(file, Files.readString(file).replace("5432", "1"));
     Waiting.until(
@@ -281,36 +306,24 @@ class ConfigCommandsIT {
         .containsPattern("a, b +accepts +nothing restarts");
     assertThat(fleet.conf(nodes.get(0)).file("p/db.json")).doesNotExist();
 
+    Path otherKey = temp.resolve("mallory.key");
+    assertThat(Run.of("config", "keygen", "mallory", "--out=" + otherKey).status()).isZero();
+    Run strange =
+        config(fleet, nodes.get(0), "publish p db --wait --signing-key=" + otherKey, file);
+    assertThat(strange.status()).isEqualTo(1);
+    assertThat(strange.out()).containsPattern("a, b +rejected +not signed by a key that this node");
+
     done(config(fleet, nodes.get(0), "publish p db --wait --signing-key=" + key, file));
-    assertThat(config(fleet, nodes.get(0), "history p db").out()).contains("signed by ops");
-  }
+    for (SerfNode node : nodes) {
+      assertThat(fleet.conf(node).text("p/db.json")).contains("\"port\": 5432");
+      assertThat(config(fleet, node, "history p db").out()).contains("signed by ops");
+    }
 
-  @Test
-  void readsTheContentFromStandardInput() throws IOException {
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp);
-    SerfNode a = fleet.start("a").get(0);
-    Path input = temp.resolve("in");
-    Files.writeString(input, "{\"port\": 5432}");
-    PackagedProgram program =
-        programs.run(
-            child -> child.redirectInput(input.toFile()),
-            "config",
-            "publish",
-            "p",
-            "db",
-            "--wait",
-            Waiting.PATIENT,
-            "--rpc-addr=" + a.rpcAddr(),
-            fleet.conf(a).option());
-    assertThat(program.status()).as(program.toString()).isZero();
-    assertThat(program.out()).startsWith("published p/db version 1 (");
-    programs
-        .run("config", "publish", "p", "db", "-", "--rpc-addr=" + a.rpcAddr())
-        .assertFailed("standard input: is empty; a JSON object is expected");
-
-    Path unused = Files.copy(input, temp.resolve("db.json"));
-    programs
-        .run(child -> child.directory(temp.toFile()), "config", "publish", "p", "db.json")
-        .assertFailed("no KEY is given before the file; use: serf-handler config publish p KEY db");
+    // A forged deletion in an event, which any member can send.
+    ConfigFleet.publish(nodes.get(1), Update.ofDeletion(new Key("p", "db"), 99));
+    fleet
+        .program(nodes.get(0))
+        .awaitErr("config_deleted p/db version 99 (deleted) rejected: not signed");
+    assertThat(fleet.conf(nodes.get(0)).text("p/db.json")).contains("\"port\": 5432");
   }
 }

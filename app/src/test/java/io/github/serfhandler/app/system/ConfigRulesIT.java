@@ -6,9 +6,6 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
-import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.SigningKey;
-import io.github.serfhandler.config.Update;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import java.io.IOException;
@@ -195,39 +192,5 @@ class ConfigRulesIT {
     Run again = publish(fleet, node, "db", "{\"port\": 5432}");
     assertThat(again.status()).as(again.toString()).isZero();
     assertThat(again.out()).startsWith("unchanged p/db version 1").containsPattern("a +applied");
-  }
-
-  @Test
-  void acceptsOnlyUpdatesWithATrustedSignature() throws IOException {
-    SigningKey.Pair alice = SigningKey.generate("alice");
-    SigningKey.Pair mallory = SigningKey.generate("mallory");
-    Path aliceKey = Files.writeString(temp.resolve("alice.key"), alice.text());
-    Path malloryKey = Files.writeString(temp.resolve("mallory.key"), mallory.text());
-    ConfigFleet fleet =
-        new ConfigFleet(serf, programs, temp, "--trusted=" + alice.publicKey().text());
-    List<SerfNode> nodes = fleet.start("a", "b");
-
-    Run unsigned = publish(fleet, nodes.get(0), "db", "{\"x\": 1}");
-    assertThat(unsigned.status()).isEqualTo(1);
-    assertThat(unsigned.out()).containsPattern("a, b +rejected +not signed");
-    Run strange = publish(fleet, nodes.get(0), "db", "{\"x\": 1}", "--signing-key=" + malloryKey);
-    assertThat(strange.status()).isEqualTo(1);
-    assertThat(strange.out()).containsPattern("a, b +rejected +not signed by a key that this node");
-
-    Run signed = publish(fleet, nodes.get(0), "db", "{\"x\": 2}", "--signing-key=" + aliceKey);
-    assertThat(signed.status()).as(signed.toString()).isZero();
-    for (SerfNode node : nodes) {
-      assertThat(fleet.conf(node).text("p/db.json")).contains("\"x\": 2");
-    }
-    Run history = Run.of("config", "history", "p", "db", fleet.conf(nodes.get(1)).option());
-    assertThat(history.out()).contains("signed by alice");
-    // A forged deletion in an event, which any member can send.
-    ConfigFleet.publish(nodes.get(1), Update.ofDeletion(new Key("p", "db"), 99));
-    Waiting.until(
-        "the rejection",
-        () ->
-            assertThat(fleet.program(nodes.get(0)).err())
-                .contains("config_deleted p/db version 99 (deleted) rejected: not signed"));
-    assertThat(fleet.conf(nodes.get(0)).text("p/db.json")).contains("\"x\": 2");
   }
 }

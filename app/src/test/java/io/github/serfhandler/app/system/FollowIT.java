@@ -60,26 +60,55 @@ class FollowIT {
   }
 
   @Test
-  void writesTheFilesAndReportsTheirPath() {
+  void writesTheSameFilesOnEveryNodeAndKeepsThemAfterASignal() throws IOException {
     ConfDir conf = conf("conf");
+    ConfDir second = conf("second");
     PackagedProgram program = follow(nodes.get(0), conf);
+    PackagedProgram other = follow(nodes.get(3), second);
     conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
     conf.awaitText(nodes.get(3).host());
     conf.awaitStatus("state", "following");
     conf.awaitStatus("agentName", "node1");
-    assertThat(program.err())
-        .contains(nodes.get(0).rpcAddr())
-        .contains(conf.folder().toString())
-        .contains("services.json");
+    program
+        .awaitErr(nodes.get(0).rpcAddr())
+        .awaitErr(conf.folder().toString())
+        .awaitErr("services.json");
     assertThat(program.out()).isEmpty();
+
+    second.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
+    second.awaitText(nodes.get(0).host());
+    second.awaitStatus("state", "following");
+    Waiting.until("the same files", () -> assertThat(conf.texts()).isEqualTo(second.texts()));
+    assertStops(other, "INT", second);
+    assertThat(other.logged("WARN")).isEmpty();
     assertThat(program.logged("WARN")).isEmpty();
+
+    Map<String, String> before = conf.texts();
+    Files.delete(conf.file("services.json"));
+    Files.writeString(conf.file("fakedhosts.txt"), "127.0.0.1\tsomething else\n");
+    Waiting.until("the restored files", () -> assertThat(conf.texts()).isEqualTo(before));
+  }
+
+  private static void assertStops(PackagedProgram program, String signal, ConfDir conf) {
+    assertThat(program.signal(signal).status()).as(signal).isZero();
+    assertThat(program.err()).endsWith("stopped; files are kept\n");
+    assertThat(conf.status().get("state")).isEqualTo("stopped");
+    assertThat(conf.nodes("p", "web")).hasSize(4);
   }
 
   @Test
-  void updatesFilesWhenTagsChangeOnAnyNode() {
+  void updatesFilesWhenNodesJoinLeaveOrChangeTheirTags() {
     ConfDir conf = conf("conf");
     PackagedProgram program = follow(nodes.get(0), conf);
     conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
+    SerfNode joining = SERF.start(node("node10"));
+    joining.join(nodes.get(1));
+    conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4", "node10");
+    joining.leave();
+    conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
+    assertThat(conf.status().get("holds")).isEqualTo(0);
+    assertThat(program.logged("WARN")).isEmpty();
+
     nodes.get(0).setTag("svc", "p/web:80,p/here:81");
     conf.awaitNodes("p", "here", "node1");
     nodes.get(2).setTag("svc", "p/web:80,p/there:82");
@@ -96,21 +125,7 @@ class FollowIT {
   }
 
   @Test
-  void addsJoiningAndRemovesLeavingNodesAtOnce() {
-    ConfDir conf = conf("conf");
-    PackagedProgram program = follow(nodes.get(0), conf);
-    conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
-    SerfNode joining = SERF.start(node("node10"));
-    joining.join(nodes.get(1));
-    conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4", "node10");
-    joining.leave();
-    conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
-    assertThat(conf.status().get("holds")).isEqualTo(0);
-    assertThat(program.logged("WARN")).isEmpty();
-  }
-
-  @Test
-  void removesAKilledNode() {
+  void removesAKilledNodeAndStopsAtSigterm() {
     SerfNode killed = SERF.start(node("node11"));
     killed.join(nodes.get(1));
     ConfDir conf = conf("conf");
@@ -120,20 +135,8 @@ class FollowIT {
     nodes.get(0).awaitStatus(killed, "failed");
     conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
     assertThat(conf.status().get("held")).isEqualTo(List.of());
+    assertStops(program, "TERM", conf);
     assertThat(program.logged("WARN")).isEmpty();
-  }
-
-  @Test
-  void writesTheSameBytesOnEveryNode() {
-    ConfDir first = conf("first");
-    ConfDir second = conf("second");
-    follow(nodes.get(0), first);
-    follow(nodes.get(3), second);
-    first.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
-    second.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
-    second.awaitText(nodes.get(0).host());
-    first.awaitText(nodes.get(3).host());
-    Waiting.until("the same files", () -> assertThat(first.texts()).isEqualTo(second.texts()));
   }
 
   @Test
@@ -164,34 +167,6 @@ class FollowIT {
     // Its bad tags are reported to later tests while it is a member.
     nodes.get(0).awaitStatus(hostile, "left");
     conf.awaitNodes("p", "good");
-  }
-
-  @Test
-  void exitsWithZeroOnEachSignalAndLogsIt() {
-    for (String signal : List.of("TERM", "INT")) {
-      ConfDir conf = conf(signal);
-      PackagedProgram program = follow(nodes.get(0), conf);
-      conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
-      conf.awaitStatus("state", "following");
-      assertThat(program.signal(signal).status()).as(signal).isZero();
-      assertThat(program.err()).endsWith("stopped; files are kept\n");
-      assertThat(conf.status().get("state")).isEqualTo("stopped");
-      assertThat(conf.nodes("p", "web")).hasSize(4);
-      assertThat(program.logged("WARN")).isEmpty();
-    }
-  }
-
-  @Test
-  void restoresEditedFiles() throws IOException {
-    ConfDir conf = conf("conf");
-    follow(nodes.get(0), conf);
-    conf.awaitStatus("state", "following");
-    conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
-    conf.awaitText(nodes.get(3).host());
-    Map<String, String> before = conf.texts();
-    Files.delete(conf.file("services.json"));
-    Files.writeString(conf.file("fakedhosts.txt"), "127.0.0.1\tsomething else\n");
-    Waiting.until("the files", () -> assertThat(conf.texts()).isEqualTo(before));
   }
 
   @Test

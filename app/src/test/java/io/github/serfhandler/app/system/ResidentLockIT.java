@@ -53,10 +53,12 @@ class ResidentLockIT {
   }
 
   @Test
-  void rejectsASecondAgentWithoutDisturbingTheFirst() {
+  void rejectsASecondAgentButNoSinglePass() throws IOException {
     PackagedProgram first = follow();
     String pid = conf().text(".serf-handler/agent.lock").strip();
     assertThat(conf().status().get("pid")).hasToString(pid);
+    assertThat(Files.getPosixFilePermissions(conf().file(".serf-handler/agent.lock")))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
     PackagedProgram second = start("agent", "--products=other");
     assertThat(second.status()).isEqualTo(1);
     assertThat(second.err().lines().filter(line -> line.startsWith("serf-handler: ")))
@@ -68,6 +70,13 @@ class ResidentLockIT {
     assertThat(trial.status()).isEqualTo(1);
     assertThat(trial.err().lines()).singleElement().asString().contains("another serf-handler");
     assertThat(conf().nodes("p", "web")).containsExactly("node1");
+
+    for (PackagedProgram pass :
+        new PackagedProgram[] {start("members"), start("agent", "--once")}) {
+      assertThat(pass.status()).as(pass.toString()).isZero();
+      assertThat(pass.out()).isEqualTo("unchanged\n");
+    }
+    assertThat(first.isRunning()).isTrue();
     assertThat(first.terminate()).isZero();
     assertThat(first.logged("WARN")).isEmpty();
   }
@@ -103,17 +112,6 @@ class ResidentLockIT {
   }
 
   @Test
-  void aSinglePassWorksWhileAnAgentRuns() {
-    PackagedProgram resident = follow();
-    for (PackagedProgram pass :
-        new PackagedProgram[] {start("members"), start("agent", "--once")}) {
-      assertThat(pass.status()).as(pass.toString()).isZero();
-      assertThat(pass.out()).isEqualTo("unchanged\n");
-    }
-    assertThat(resident.isRunning()).isTrue();
-  }
-
-  @Test
   void startsAfterThePreviousAgentEndedOrWasKilled() {
     assertThat(follow().signal("KILL").status()).isEqualTo(128 + 9);
     PackagedProgram second = start("agent");
@@ -132,12 +130,5 @@ class ResidentLockIT {
         .asString()
         .contains("cannot lock", own + "/");
     assertThat(temp.resolve("elsewhere")).doesNotExist();
-  }
-
-  @Test
-  void theLockFileIsReadableOnlyByItsOwner() throws IOException {
-    PackagedProgram ignored = follow();
-    assertThat(Files.getPosixFilePermissions(conf().file(".serf-handler/agent.lock")))
-        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
   }
 }

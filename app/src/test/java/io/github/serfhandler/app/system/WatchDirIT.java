@@ -41,7 +41,7 @@ class WatchDirIT {
   }
 
   @Test
-  void publishesAllChangesAndContinuesAfterARestart() throws IOException {
+  void publishesAllChangesAndContinuesAfterARestartOrOnAnotherNode() throws IOException {
     StoreFleet fleet = new StoreFleet(serf, programs, temp, "--config-sync-max=10s");
     List<SerfNode> nodes = fleet.start("a", "b");
     SerfNode coordinator = fleet.coordinator("w");
@@ -95,29 +95,14 @@ class WatchDirIT {
     write("db.json", "{\"n\":4}");
     expected.put("db", "{\"n\":4}");
     fleet.awaitContents(expected);
-  }
-
-  @Test
-  void continuesWithNewerVersionsAfterItsStateWasLost() throws IOException {
-    StoreFleet fleet = new StoreFleet(serf, programs, temp, "--config-sync-max=10s");
-    List<SerfNode> nodes = fleet.start("a", "b");
-    SerfNode coordinator = fleet.coordinator("w");
-    String tree = temp.resolve("tree").toString();
-    write("db.json", "{\"n\":0}");
-    PackagedProgram watcher = fleet.watch(coordinator, "dir", tree);
-    fleet.awaitContents(Map.of("db", "{\"n\":0}"));
-    for (int i = 1; i < 4; i++) {
-      write("db.json", "{\"n\":" + i + "}");
-      fleet.awaitContents(Map.of("db", "{\"n\":" + i + "}"));
-    }
     assertThat(fleet.version(nodes.get(0), "db")).isEqualTo(4);
-    watcher.signal("TERM");
-    assertThat(watcher.status()).isZero();
+    assertThat(again.terminate()).isZero();
 
     // Another node without any state takes over with a newer directory.
     write("db.json", "{\"n\":\"newer\"}");
+    expected.put("db", "{\"n\":\"newer\"}");
     PackagedProgram ignored = fleet.watch(fleet.coordinator("w2"), "dir", tree);
-    fleet.awaitContents(Map.of("db", "{\"n\":\"newer\"}"));
+    fleet.awaitContents(expected);
     assertThat(fleet.version(nodes.get(0), "db")).isGreaterThan(4);
   }
 
