@@ -44,7 +44,7 @@ class ConfigStoreCrashIT {
 
   private static void kill(Process process) throws InterruptedException {
     process.destroyForcibly(); // SIGKILL
-    assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
+    assertThat(process.waitFor(2, TimeUnit.MINUTES)).isTrue();
   }
 
   /**

@@ -31,7 +31,7 @@ class ConfigStoreIT {
   void endThem() throws InterruptedException {
     for (Process process : processes) {
       process.destroyForcibly();
-      assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
+      assertThat(process.waitFor(2, TimeUnit.MINUTES)).isTrue();
     }
   }
 

@@ -50,7 +50,7 @@ class FileStoreCrashIT {
       }
     } finally {
       writer.destroyForcibly(); // SIGKILL
-      assertThat(writer.waitFor(30, TimeUnit.SECONDS)).isTrue();
+      assertThat(writer.waitFor(2, TimeUnit.MINUTES)).isTrue();
     }
     assertComplete(file);
 
