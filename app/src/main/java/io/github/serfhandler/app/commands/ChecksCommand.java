@@ -64,6 +64,7 @@ final class ChecksCommand {
           "A warning leaves the service in use. To take it out, let the program end with status 2,"
               + " or add \"warning: fails\" to the check.");
     }
+    agent.silence().ifPresent(invocation::warn);
     if (!isCurrent) {
       invocation.warn(agent.absence());
     } else if (rows.isEmpty()) {

@@ -130,6 +130,7 @@ final class DrainCommands {
     if (outcome.changed().isEmpty()) {
       invocation.note(SafeText.escape(name) + (inUse ? " is not drained" : " is drained"));
     }
+    agent.silence().ifPresent(invocation::warn);
     if (!hasAgent) {
       invocation.warn(agent.absence());
     }

@@ -97,6 +97,7 @@ final class WhyCommand {
       String service = command.service(invocation.arguments().get(0));
       List<WhyInstance> instances = command.explain(service, invocation.argument(1));
       command.warnings.forEach(invocation::warn);
+      command.agent.silence().ifPresent(invocation::warn);
       if (!invocation.value(Rows.FORMAT)) {
         command.printOtherUsers(service, invocation.argument(1));
       }

@@ -40,7 +40,7 @@ import java.util.function.Supplier;
  * <p>The agent keeps its state in status files, and {@link #status} returns what one of them should
  * have now. It asks at {@code api.socket}, see {@link CommandRoutes}. It reads the file if that
  * gives no answer: no agent runs, it has no socket, hangs or is of an earlier version, or this user
- * may not ask. The caller does not learn which it was.
+ * may not ask. The caller only learns of one that hangs: {@link #silence}.
  */
 public final class RunningAgent {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -116,6 +116,15 @@ public final class RunningAgent {
   public String absence() {
     return "no serf-handler agent runs with the directory %s; start one, or use the --conf-dir (or SERF_HANDLER_CONFIG) of the one that runs"
         .formatted(confDir.toAbsolutePath());
+  }
+
+  /** Returns the warning for a command if the agent has let a question time out; else empty. */
+  public Optional<String> silence() {
+    return hangs
+        ? Optional.of(
+            "the serf-handler agent with the directory %s does not answer; what it has saved may be old, and changes wait for it; see: systemctl status serf-handler"
+                .formatted(confDir.toAbsolutePath()))
+        : Optional.empty();
   }
 
   /**

@@ -40,11 +40,13 @@ class RunningAgentTest {
       frozen.bind(UnixDomainSocketAddress.of(conf.resolve("api.sock"))).configureBlocking(false);
       writeStatus("following", 7);
       RunningAgent agent = agent();
+      assertThat(agent.silence()).isEmpty();
       for (int i = 0; i < 3; i++) {
         assertThat(agent.status("status.json").orElseThrow().required("pid").asLong()).isEqualTo(7);
       }
       assertThat(agent.order(new DrainOrder(null, /* inUse= */ false, "", /* mustExist= */ false)))
           .isEmpty();
+      assertThat(agent.silence().orElseThrow()).contains(conf + " does not answer");
       int questions = 0;
       for (SocketChannel one = frozen.accept(); one != null; one = frozen.accept()) {
         one.close();
