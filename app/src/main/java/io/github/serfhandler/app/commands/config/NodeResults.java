@@ -23,6 +23,7 @@ import io.github.serfhandler.json.JsonValue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -258,11 +259,15 @@ final class NodeResults {
 
   /** Returns how long a question may last: 0 for as long as the Serf agent waits. */
   private Duration limit(long start) {
-    Duration left =
-        invocation.given(TIMEOUT).orElse(Duration.ZERO).minusNanos(System.nanoTime() - start);
-    return invocation.given(TIMEOUT).isEmpty() || left.compareTo(SHORT) > 0
-        ? Duration.ZERO
-        : left.isNegative() ? Duration.ofMillis(1) : left;
+    Duration passed = Duration.ofNanos(System.nanoTime() - start);
+    return invocation.given(TIMEOUT).map(timeout -> limit(timeout, passed)).orElse(Duration.ZERO);
+  }
+
+  /** The last one has time for an answer, too: each node logs a warning for one that is late. */
+  static Duration limit(Duration timeout, Duration passed) {
+    Duration left = timeout.minus(passed);
+    Duration least = Collections.min(List.of(timeout, POLL_INTERVAL));
+    return left.compareTo(SHORT) > 0 ? Duration.ZERO : Collections.max(List.of(left, least));
   }
 
   private void ask(Set<String> nodes, long start) {

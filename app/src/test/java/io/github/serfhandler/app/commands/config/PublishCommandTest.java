@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -449,6 +450,16 @@ class PublishCommandTest {
     Run run = publish("--wait", "--timeout=300ms");
     assertThat(run.status()).as(run.toString()).isEqualTo(1);
     assertThat(run.out()).containsPattern("node10 +silent ");
+  }
+
+  @Test
+  void theLastQuestionBeforeTheTimeoutCanBeAnswered() {
+    Duration timeout = Duration.ofSeconds(9);
+    assertThat(NodeResults.limit(timeout, Duration.ZERO)).as("as long as Serf waits").isZero();
+    assertThat(NodeResults.limit(timeout, Duration.ofSeconds(7))).hasSeconds(2);
+    assertThat(NodeResults.limit(timeout, Duration.ofMillis(8990))).hasMillis(500);
+    assertThat(NodeResults.limit(timeout, Duration.ofMillis(9400))).hasMillis(500);
+    assertThat(NodeResults.limit(Duration.ofMillis(100), timeout)).hasMillis(100);
   }
 
   /** Returns the file that says so. */
