@@ -48,7 +48,7 @@ final class FileChecks {
         found.fail(
             CONF_DIR,
             directory + " is not writable for this user",
-            "run as the user who owns it, or change its owner or mode");
+            "use sudo; only if the agent runs as this user, change its owner or mode");
       }
       // Not Files.getFileStore: in a chroot it does not find the root's mount point.
       long free = directory.toFile().getUsableSpace() >> 20;

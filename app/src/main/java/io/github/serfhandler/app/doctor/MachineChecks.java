@@ -200,7 +200,7 @@ final class MachineChecks {
     } else {
       found.ok(
           "dns",
-          "answers at %s; the resolver of this machine does not find %s; if programs need that: serf-handler dns setup"
+          "listens at %s; the resolver of this machine does not find %s; if programs need that: serf-handler dns setup"
               .formatted(place, name));
     }
   }

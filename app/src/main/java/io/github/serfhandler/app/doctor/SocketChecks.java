@@ -53,7 +53,7 @@ final class SocketChecks {
                 .formatted(owner.getAsInt(), socket),
             "find it with: ss -lxp; stop it, remove the socket, and restart serf-handler agent");
       } else {
-        found.ok(SUBJECT, "answers at " + socket);
+        found.ok(SUBJECT, "listens at " + socket);
       }
     } catch (IOException e) {
       found.warn(

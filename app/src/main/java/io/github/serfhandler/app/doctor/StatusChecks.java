@@ -84,7 +84,8 @@ final class StatusChecks {
               .formatted(pid));
     } else if (!state.equals("following")) {
       String error = status.required("lastError").asText();
-      found.warn(SUBJECT, "%s is %s since %s: %s".formatted(process, state, since, error), "");
+      String words = state.equals("agent-away") ? "without Serf" : state;
+      found.warn(SUBJECT, "%s is %s since %s: %s".formatted(process, words, since, error), "");
     } else {
       String agent = status.required("agentAddr").asText();
       long instances = status.required("instances").asLong();

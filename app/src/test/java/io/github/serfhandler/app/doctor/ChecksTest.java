@@ -138,7 +138,7 @@ class ChecksTest {
     try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
       server.bind(UnixDomainSocketAddress.of(socket));
       assertThat(texts(found(found -> SocketChecks.run(settings, found))))
-          .contains("ok api socket: answers at " + socket)
+          .contains("ok api socket: listens at " + socket)
           .anyMatch(text -> text.startsWith("warn api socket: every user can create " + socket));
     }
   }
@@ -466,7 +466,7 @@ class ChecksTest {
     Files.writeString(file, status("agent-away", "[]"));
     assertThat(texts(status(pid -> true, StatusChecks::resident)))
         .containsExactly(
-            "warn resident agent: process 77 is agent-away since 2026: cannot reach x");
+            "warn resident agent: process 77 is without Serf since 2026: cannot reach x");
     Files.writeString(file, status("stopped", "[]"));
     assertThat(texts(status(pid -> true, StatusChecks::resident)))
         .containsExactly("ok resident agent: stopped at 2026");
