@@ -148,7 +148,7 @@ final class Peers {
   }
 
   private String describe(List<Peer> missing) {
-    return "%d of %d nodes do not take part (down or older), and would all change at once at the end"
+    return "%d of %d nodes do not take part (down, older or only Serf), and would all change at once at the end"
         .formatted(missing.size(), all.size());
   }
 
