@@ -38,7 +38,7 @@ import org.xbill.DNS.TextParseException;
 
 /**
  * All DNS records of a snapshot, by name; those of services are found by {@link ServiceNames}.
- * Immutable.
+ * Thread-safe; its answers never change.
  *
  * <p>Names that differ only in case are one name, so the records of two such services are merged. A
  * service or node whose name does not fit into DNS (a label over 63 bytes, or a node name with
@@ -124,8 +124,10 @@ final class DnsZone {
           .view()
           .services(product)
           .forEach(
-              (service, instances) ->
-                  found.add(service, entries(snapshot, product + "/" + service, instances)));
+              (service, instances) -> {
+                instances.forEach(this::addReverse);
+                found.add(service, () -> entries(snapshot, product + "/" + service, instances));
+              });
       for (String datacenter : List.of(product, product + ".dc")) {
         addBranch("node." + datacenter);
         addBranch("addr." + datacenter);
@@ -277,7 +279,6 @@ final class DnsZone {
     Map<Record, Data> servers = new HashMap<>(); // Two nodes can share a virtual address.
     List<ServiceNames.Entry> entries = new ArrayList<>(instances.size());
     for (Instance instance : instances) {
-      addReverse(instance);
       InstanceMetadata metadata = instance.source().metadata();
       int weight = factor * instance.source().weights().now(metadata);
       Name target = instance.port() == 0 && hasPorts ? null : target(snapshot, instance);

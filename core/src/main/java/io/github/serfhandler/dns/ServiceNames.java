@@ -1,5 +1,6 @@
 package io.github.serfhandler.dns;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.NameRules;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -9,12 +10,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The services of a product, by what stands before {@code service.PRODUCT.DOMAIN} in a name: {@code
  * web}, {@code TAG.web}, {@code _web._tcp} or {@code _web._TAG} (RFC 2782), in any case. Not
  * thread-safe while services are added.
+ *
+ * <p>The records of a service are made when somebody asks for it: each change in the cluster brings
+ * a new zone, and all questions wait while that is made.
  *
  * <p>There is no table of all tags, as thousands of instances may have dozens each. A question with
  * a tag goes through the lists of tags of its service; most instances have the same list. Services
@@ -32,38 +37,81 @@ final class ServiceNames {
   record Entry(
       List<String> tags, DnsZone.Data address, DnsZone.@Nullable Data srv, boolean hasLoad) {}
 
-  private final Map<String, List<DnsZone.Data>> records = new HashMap<>();
+  /**
+   * The records of a service.
+   *
+   * @param tagged those of its instances with tags, by their list of tags
+   */
+  private record Records(List<DnsZone.Data> all, Map<List<String>, List<DnsZone.Data>> tagged) {
+    static final Records NONE = new Records(List.of(), Map.of());
 
-  /** The records of instances with tags, by service and list of tags. */
-  private final Map<String, Map<List<String>, List<DnsZone.Data>>> tagged = new HashMap<>();
-
-  /** Adds a service. */
-  void add(String service, List<Entry> instances) {
-    String name = service.toLowerCase(Locale.ROOT);
-    records.merge(name, records(instances), ServiceNames::joined);
-    Map<List<String>, List<Entry>> byTags = new LinkedHashMap<>();
-    for (Entry entry : instances) {
-      byTags.computeIfAbsent(entry.tags(), tags -> new ArrayList<>()).add(entry);
+    static Records of(List<Entry> instances) {
+      Map<List<String>, List<Entry>> byTags = new LinkedHashMap<>();
+      for (Entry entry : instances) {
+        byTags.computeIfAbsent(entry.tags(), tags -> new ArrayList<>()).add(entry);
+      }
+      byTags.remove(List.of());
+      Map<List<String>, List<DnsZone.Data>> tagged = new LinkedHashMap<>();
+      byTags.forEach((tags, entries) -> tagged.put(tags, records(entries)));
+      return new Records(records(instances), tagged);
     }
-    byTags.remove(List.of());
-    byTags.forEach((tags, entries) -> addTagged(name, tags, records(entries)));
+
+    Records with(Records other) {
+      Map<List<String>, List<DnsZone.Data>> both = new LinkedHashMap<>(tagged);
+      other.tagged.forEach((tags, list) -> both.merge(tags, list, ServiceNames::joined));
+      return new Records(joined(all, other.all), both);
+    }
   }
 
-  private void addTagged(String name, List<String> tags, List<DnsZone.Data> added) {
-    tagged
-        .computeIfAbsent(name, unused -> new LinkedHashMap<>())
-        .merge(tags, added, ServiceNames::joined);
+  /** A service whose records are made for the first question. Thread-safe. */
+  private static final class Service {
+    private final Supplier<Records> maker;
+
+    @GuardedBy("this")
+    private @Nullable Records made;
+
+    Service(Supplier<Records> maker) {
+      this.maker = maker;
+    }
+
+    synchronized Records records() {
+      if (made == null) {
+        made = maker.get();
+      }
+      return made;
+    }
+
+    Service with(Service other) {
+      return new Service(() -> records().with(other.records()));
+    }
+  }
+
+  /** By their names in lower case. */
+  private final Map<String, Service> services = new HashMap<>();
+
+  /**
+   * Adds a service.
+   *
+   * @param instances called once at most, on the thread of the first question for the service
+   */
+  void add(String service, Supplier<List<Entry>> instances) {
+    services.merge(
+        service.toLowerCase(Locale.ROOT),
+        new Service(() -> Records.of(instances.get())),
+        Service::with);
   }
 
   /** Returns both together, for products whose names differ only in case. */
   ServiceNames with(ServiceNames other) {
     ServiceNames both = new ServiceNames();
-    for (ServiceNames one : List.of(this, other)) {
-      one.records.forEach((name, list) -> both.records.merge(name, list, ServiceNames::joined));
-      one.tagged.forEach(
-          (name, lists) -> lists.forEach((tags, list) -> both.addTagged(name, tags, list)));
-    }
+    both.services.putAll(services);
+    other.services.forEach((name, service) -> both.services.merge(name, service, Service::with));
     return both;
+  }
+
+  private Records of(String name) {
+    Service service = services.get(name);
+    return service == null ? Records.NONE : service.records();
   }
 
   private static List<DnsZone.Data> joined(List<DnsZone.Data> first, List<DnsZone.Data> second) {
@@ -100,13 +148,13 @@ final class ServiceNames {
   /** Returns the records of a name; empty if it has none. */
   List<DnsZone.Data> find(String name) {
     String lower = name.toLowerCase(Locale.ROOT);
-    List<DnsZone.Data> found = records.getOrDefault(lower, List.of());
+    List<DnsZone.Data> found = of(lower).all();
     for (int dot = lower.indexOf('.'); dot >= 0 && found.isEmpty(); ) {
       found = find(lower.substring(dot + 1), lower.substring(0, dot));
       dot = lower.indexOf('.', dot + 1);
     }
     found = found.isEmpty() ? findByProtocol(lower) : found;
-    return found.isEmpty() ? records.getOrDefault(NameRules.legalFor(lower), List.of()) : found;
+    return found.isEmpty() ? of(NameRules.legalFor(lower)).all() : found;
   }
 
   /** Returns the records of a name in the form of RFC 2782; empty if it has none. */
@@ -120,7 +168,7 @@ final class ServiceNames {
       boolean isTcp = tag.equals("tcp"); // Not a tag, also if an instance has it, as in Consul.
       found = isTcp ? List.of() : find(service, tag);
       if (isTcp || (found.isEmpty() && tag.equals("udp"))) {
-        found = records.getOrDefault(service, List.of());
+        found = of(service).all();
       }
       dot = lower.indexOf("._", dot + 1);
     }
@@ -129,8 +177,8 @@ final class ServiceNames {
 
   private List<DnsZone.Data> find(String service, String tag) {
     List<List<DnsZone.Data>> found = new ArrayList<>();
-    tagged
-        .getOrDefault(service, Map.of())
+    of(service)
+        .tagged()
         .forEach(
             (tags, instances) -> {
               if (hasTag(tags, tag, /* whole= */ true)) {
@@ -151,11 +199,11 @@ final class ServiceNames {
       return true;
     }
     String end = "." + lower;
-    boolean isPart = records.keySet().stream().anyMatch(service -> service.endsWith(end));
+    boolean isPart = services.keySet().stream().anyMatch(service -> service.endsWith(end));
     for (int dot = lower.indexOf('.'); dot >= 0 && !isPart; dot = lower.indexOf('.', dot + 1)) {
       String tag = end.substring(0, dot + 1);
       isPart =
-          tagged.getOrDefault(lower.substring(dot + 1), Map.of()).keySet().stream()
+          of(lower.substring(dot + 1)).tagged().keySet().stream()
               .anyMatch(tags -> hasTag(tags, tag, /* whole= */ false));
     }
     return isPart;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.dns.ServiceNames.Entry;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -23,6 +24,9 @@ class ServiceNamesTest {
   /** The records of each instance, by its number. */
   private final Map<Integer, List<DnsZone.Data>> records = new TreeMap<>();
 
+  /** The services whose records were made. */
+  private final List<String> made = new ArrayList<>();
+
   private Entry entry(int number, String... tags) throws UnknownHostException {
     InetAddress addr = InetAddress.getByAddress(new byte[] {10, 0, 0, (byte) number});
     Entry entry =
@@ -35,18 +39,28 @@ class ServiceNamesTest {
     return entry;
   }
 
+  private void add(ServiceNames to, String service, List<Entry> instances) {
+    to.add(
+        service,
+        () -> {
+          made.add(service);
+          return instances;
+        });
+  }
+
   @BeforeEach
   void addServices() throws UnknownHostException {
-    names.add(
+    add(
+        names,
         "db",
         List.of(
             entry(1, "primary", "db", "udp"),
             entry(2, "Standby", "eu.north", "_sip._udp"),
             entry(3, "standby", "a b", "é"),
             entry(4)));
-    names.add("eu.db", List.of(entry(5, "north")));
-    names.add("DB", List.of(entry(6, "north.eu")));
-    names.add("plain", List.of(entry(7)));
+    add(names, "eu.db", List.of(entry(5, "north")));
+    add(names, "DB", List.of(entry(6, "north.eu")));
+    add(names, "plain", List.of(entry(7)));
   }
 
   @ParameterizedTest
@@ -102,9 +116,21 @@ class ServiceNamesTest {
   }
 
   @Test
+  void makesTheRecordsOfAServiceOnceAndOnlyForAQuestion() {
+    ServiceNames copy = new ServiceNames().with(names);
+    assertThat(names.find("none")).isEmpty();
+    assertThat(names.isPart("none")).isFalse();
+    assertThat(made).isEmpty();
+
+    assertThat(names.find("primary.db")).isEqualTo(records.get(1));
+    assertThat(copy.find("db")).hasSize(10);
+    assertThat(made).containsExactly("db", "DB");
+  }
+
+  @Test
   void joinsProductsWhoseNamesDifferOnlyInCase() throws UnknownHostException {
     ServiceNames other = new ServiceNames();
-    other.add("db", List.of(entry(8, "primary")));
+    add(other, "db", List.of(entry(8, "primary")));
 
     ServiceNames both = names.with(other);
 
