@@ -74,7 +74,7 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
 
   private static final long PLAN_NANOS_PER_SERVICE = Duration.ofNanos(500_000).toNanos();
 
-  /** How long the tags leave the processor to a change that other nodes are told directly. */
+  /** How long tags and status file leave the processor to a change that is told directly. */
   private static final long TOLD_NANOS = Duration.ofMillis(25).toNanos();
 
   private static final long STATUS_NANOS = Duration.ofSeconds(1).toNanos();
@@ -198,8 +198,7 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
     boolean isTold = services.hasNews();
     int size = services.size();
     if (isTold && size < MANY) {
-      nextStatus = now; // Who sees the change finds its reason in the file.
-      long unused = writeStatus(now);
+      nextStatus = now; // The reason is in the file before a command can have started.
     }
     if (isTold && !hasYielded && nextPlan - now < TOLD_NANOS) {
       hasYielded = true;

@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -184,6 +185,9 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
   @GuardedBy("this")
   private final Map<String, Asked> asked = new LinkedHashMap<>();
 
+  /** Whether the source may have something new. To ask it takes time for each service. */
+  private final AtomicBoolean isWoken = new AtomicBoolean();
+
   /** Whether a file has to be written. */
   private volatile boolean isUnsaved;
 
@@ -234,8 +238,8 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
   }
 
   /**
-   * Sets who calls {@link #update} if there is something new, before each message, on the thread
-   * that sends them.
+   * Sets who calls {@link #update} if there is something new, after each {@link #wake}, on the
+   * thread that sends the messages.
    */
   public void follow(Runnable action) {
     source = action;
@@ -244,6 +248,7 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
 
   /** Sends what waits: messages arrive now, or there may be something new. */
   public void wake() {
+    isWoken.set(true);
     worker.signal();
   }
 
@@ -506,13 +511,18 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
   /** Does what is due, and returns the nanoseconds until the next call. */
   long work() {
     long now = nanoTime.getAsLong();
-    source.run();
-    long next = save(now);
-    if (!sender.works()) {
-      return next;
-    } else if (sending.waitAt(now) == 0) {
+    if (isWoken.getAndSet(false)) {
+      source.run();
+    }
+    long next = sender.works() ? sendAll(now) : WorkerThread.NEVER;
+    return Math.min(next, save(now)); // Last: no message waits for the disk.
+  }
+
+  private long sendAll(long now) {
+    long next = WorkerThread.NEVER;
+    if (sending.waitAt(now) == 0) {
       sendChange(now);
-      next = Math.min(next, Math.min(repeat(now), sendQuestions(now)));
+      next = Math.min(repeat(now), sendQuestions(now));
       sendAnswers(now);
     }
     long wait = sending.waitAt(now);

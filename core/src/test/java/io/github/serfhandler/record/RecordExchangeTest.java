@@ -11,8 +11,10 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.record.RecordFleet.Peer;
 import io.github.serfhandler.record.RecordedService.State;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -71,6 +73,35 @@ class RecordExchangeTest {
     two.peers.get(0).register("shop/web:80", RecordFleet.service(State.WORKS, true, "", List.of()));
     two.pass(Duration.ofSeconds(10));
     assertThat(two.peers).allMatch(Peer::needsMessages);
+  }
+
+  @Test
+  void doesNotLookAtItsOwnServicesForTheChangeOfAnotherNode() {
+    AtomicInteger looks = new AtomicInteger();
+    first.exchange().follow(looks::incrementAndGet);
+    second.register("shop/new:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+    fleet.pass(Duration.ofSeconds(1));
+    assertThat(shown(first, second)).contains("shop/new:80");
+    assertThat(looks).as("only that of the beginning").hasValue(1);
+
+    first.exchange().wake();
+    long unused = first.exchange().work();
+    assertThat(looks).hasValue(2);
+  }
+
+  @Test
+  void sendsAChangeBeforeItSavesAnEarlierOne() {
+    first.register("shop/a:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+    fleet.pass(Duration.ofMillis(10));
+    fleet.now += 100 * RecordFleet.MILLIS; // Its files are due, its repetition is not.
+    long before = fleet.messages;
+    List<Long> sentBeforeDisk = new ArrayList<>();
+    first.onDisk(() -> sentBeforeDisk.add(fleet.messages - before));
+
+    first.register("shop/b:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+    long unused = first.exchange().work();
+
+    assertThat(sentBeforeDisk).containsExactly(2L);
   }
 
   @Test

@@ -157,6 +157,7 @@ final class RecordFleet {
   /** What a node has on its disk. */
   private static final class Disk extends RecordFiles {
     private String own = "{}";
+    private Runnable onWait = () -> {};
     private final Map<String, NodeRecord> copies = new HashMap<>();
 
     Disk() {
@@ -177,6 +178,9 @@ final class RecordFleet {
     @Override
     void keep(OwnRecord record, boolean isUrgent) {
       own = record.text();
+      if (!isUrgent) {
+        onWait.run();
+      }
     }
 
     @Override
@@ -309,6 +313,15 @@ final class RecordFleet {
     /** Ends serf-handler in the middle of whatever it does. */
     void stop() {
       exchange = null;
+    }
+
+    RecordExchange exchange() {
+      return exchange;
+    }
+
+    /** Sets what runs whenever it waits for its disk. */
+    void onDisk(Runnable action) {
+      disk.onWait = action;
     }
 
     void loseFiles() {
