@@ -87,7 +87,8 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
   }
 
   /** Returns whether there are neither tags nor metadata. */
+  @SuppressWarnings("ReferenceEquality") // A short cut: asked for each instance in each file.
   public boolean isEmpty() {
-    return tags.isEmpty() && meta.isEmpty();
+    return this == NONE || (tags.isEmpty() && meta.isEmpty());
   }
 }

@@ -36,9 +36,9 @@ public final class JsonRenderer implements Renderer {
           out.ascii(beforeInstance).ascii("\n            {\n                \"addr\": \"");
           out.address(instance.addr()).ascii('"');
           labels(instance.source().metadata().labels(), out);
-          out.ascii(NEXT_FIELD).ascii("\"name\": ").quoted(instance.node());
+          out.ascii(NEXT_FIELD + "\"name\": ").quoted(instance.node());
           if (instance.port() > 0) {
-            out.ascii(NEXT_FIELD).ascii("\"port\": ").number(instance.port());
+            out.ascii(NEXT_FIELD + "\"port\": ").number(instance.port());
           }
           out.ascii("\n            }");
           beforeInstance = ',';
@@ -53,6 +53,9 @@ public final class JsonRenderer implements Renderer {
   }
 
   private static void labels(ServiceMetadata labels, Utf8Buffer out) {
+    if (labels.isEmpty()) {
+      return;
+    }
     String before = NEXT_FIELD + "\"labels\": [";
     for (String tag : labels.tags()) {
       out.ascii(before).ascii(NEXT_ENTRY).quoted(tag);

@@ -49,6 +49,9 @@ public final class YamlRenderer implements Renderer {
   }
 
   private static void labels(ServiceMetadata labels, Utf8Buffer out) {
+    if (labels.isEmpty()) {
+      return;
+    }
     out.ascii(labels.tags().isEmpty() ? "" : "\n    labels:");
     for (String tag : labels.tags()) {
       text(tag, out.ascii("\n    - "));
