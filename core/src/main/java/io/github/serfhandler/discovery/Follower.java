@@ -7,9 +7,7 @@ import io.github.serfhandler.client.SerfClosedException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.util.Backoff;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +49,10 @@ public final class Follower {
 
   private volatile boolean hinted;
   private volatile boolean isStale;
-  private @Nullable Fingerprint fingerprint;
+
+  /** The statistics at the last read of the members; null before it, and after a loss. */
+  private @Nullable AgentStats known;
+
   private Catalog catalog = Catalog.EMPTY;
   private boolean reachable;
   private boolean lastChanged;
@@ -65,25 +66,6 @@ public final class Follower {
 
   /** When all pauses are over, with those that are owed. */
   private long restedAt;
-
-  /** The statistics that change with the members and with nothing else. */
-  private record Fingerprint(
-      String agentName,
-      Map<String, String> tags,
-      long members,
-      long failed,
-      long left,
-      long memberTime) {
-    static Fingerprint of(AgentStats stats) {
-      return new Fingerprint(
-          stats.agentName(),
-          stats.tags(),
-          stats.members(),
-          stats.failed(),
-          stats.left(),
-          stats.memberTime());
-    }
-  }
 
   /**
    * Starts with the first {@link #step}.
@@ -128,6 +110,11 @@ public final class Follower {
     isStale = true;
   }
 
+  /** Returns whether the last change is some seconds ago. */
+  public boolean isQuiet() {
+    return nanoTime.getAsLong() - fastUntil >= 0;
+  }
+
   /** Asks the agent, updates the files if necessary, and returns the time until the next step. */
   public Duration step() {
     long begin = nanoTime.getAsLong();
@@ -139,7 +126,7 @@ public final class Follower {
       boolean stale = isStale;
       isStale = false;
       // Who refreshes does not wait for the agent, unless its turn has come.
-      boolean isKnown = fingerprint != null && !hinted && begin - nextRead < 0;
+      boolean isKnown = known != null && !hinted && begin - nextRead < 0;
       boolean changed = (stale && isKnown) || look(begin) || stale;
       if (changed || begin - nextPass >= 0) {
         pass();
@@ -165,12 +152,12 @@ public final class Follower {
   @SuppressWarnings("ReferenceEquality") // An unchanged catalog is the same object.
   private boolean look(long begin) {
     boolean due = hinted || begin - nextRead >= 0;
-    if (!due || fingerprint == null) {
-      Fingerprint now = Fingerprint.of(stats.get());
-      if (now.equals(fingerprint)) {
+    if (!due || known == null) {
+      AgentStats now = stats.get();
+      if (known != null && showSameMembers(known, now)) {
         return false;
       }
-      fingerprint = now;
+      known = now;
     }
     hinted = false;
     Catalog now = catalog.update(members.get());
@@ -181,8 +168,18 @@ public final class Follower {
     return changed;
   }
 
+  /** Compares the statistics that change with the members and with nothing else. */
+  private static boolean showSameMembers(AgentStats a, AgentStats b) {
+    return a.agentName().equals(b.agentName())
+        && a.tags().equals(b.tags())
+        && a.members() == b.members()
+        && a.failed() == b.failed()
+        && a.left() == b.left()
+        && a.memberTime() == b.memberTime();
+  }
+
   private void pass() {
-    String agentName = fingerprint == null ? "" : fingerprint.agentName();
+    String agentName = known == null ? "" : known.agentName();
     long start = nanoTime.getAsLong();
     PassResult result = discovery.pass(agentName, catalog, listeners);
     long end = nanoTime.getAsLong();
@@ -209,7 +206,7 @@ public final class Follower {
     }
     reachable = false;
     // The agent that returns may be another one, with other members.
-    fingerprint = null;
+    known = null;
     nextPass = nanoTime.getAsLong();
     return retry.next();
   }
@@ -233,8 +230,10 @@ public final class Follower {
     /** Returns the time until the next action; all times in nanoseconds. */
     long after(long cost) {
       costs[count++ % costs.length] = cost;
-      int known = Math.min(count, costs.length);
-      long least = known < 3 ? 0 : Arrays.stream(costs, 0, known).min().orElse(0);
+      long least = count < 3 ? 0 : cost;
+      for (int i = 0; i < Math.min(count, costs.length); i++) {
+        least = Math.min(least, costs[i]);
+      }
       return Math.max(min, Math.min(COST_SHARE * least, max));
     }
   }

@@ -215,6 +215,19 @@ class FollowerTest {
   }
 
   @Test
+  void isQuietFiveSecondsAfterTheLastChange() {
+    follower.step();
+    clock.advance(Duration.ofSeconds(4));
+    follower.step();
+    assertThat(follower.isQuiet()).isFalse();
+    clock.advance(Duration.ofSeconds(1));
+    assertThat(follower.isQuiet()).isTrue();
+    follower.refresh();
+    follower.step();
+    assertThat(follower.isQuiet()).isFalse();
+  }
+
+  @Test
   void pollsMoreOftenForSomeSecondsAfterAChange() {
     Duration slow = Duration.ofMillis(250);
     Duration fast = Duration.ofMillis(75);

@@ -95,6 +95,9 @@ final class RunningWork implements AutoCloseable {
   /** The time between two tries with a new key that may be wrong. */
   private static final long KEY_NANOS = Duration.ofMinutes(1).toNanos();
 
+  /** The time between two runs of {@link #keepBooks} while the members do not change. */
+  private static final long BOOKS_NANOS = Duration.ofSeconds(1).toNanos();
+
   /** What all versions of the settings share. */
   record Shared(
       Metrics metrics,
@@ -125,6 +128,7 @@ final class RunningWork implements AutoCloseable {
   /** Whether the agent has rejected the key at the last step. */
   private boolean isRejected;
 
+  private long nextBooks = System.nanoTime();
   private long nextKey = System.nanoTime();
 
   /**
@@ -558,20 +562,30 @@ final class RunningWork implements AutoCloseable {
 
   private Duration update() {
     Duration next = follower.step();
+    long now = System.nanoTime();
+    if (!follower.isQuiet() || now - nextBooks >= 0) {
+      nextBooks = now + BOOKS_NANOS;
+      keepBooks();
+    }
+    shared.metrics().progress();
+    // These know when they are due.
+    logger.writeStatus();
+    machine.update();
+    report.update();
+    metricsFile.ifPresent(MetricsFile::update);
+    return next;
+  }
+
+  /** Looks at what tells nobody when it changes, and writes the status files. */
+  private void keepBooks() {
     shared.services().refresh();
     files.writeStatus();
     programs.writeStatus();
-    logger.writeStatus();
-    shared.metrics().progress();
-    machine.update();
     shared.fleet().writeStatus();
-    report.update();
-    metricsFile.ifPresent(MetricsFile::update);
     if (listening != null) {
       listening.writeStatus();
     }
     heap.trim();
-    return next;
   }
 
   /**
