@@ -66,9 +66,13 @@ fork_flag=-Djdk.lang.Process.launchMechanism=FORK
 # archive as the answer to a query. Unknown options are ignored, for later versions of Java.
 resident_flags() {
   jvm_flags='-XX:+IgnoreUnrecognizedVMOptions -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData'
-  jvm_flags="$jvm_flags -Xlog:disable -Xms8m -Xmn5m -Xss256k -XX:ReservedCodeCacheSize=16m $fork_flag"
+  jvm_flags="$jvm_flags -Xlog:disable -Xss256k -XX:ReservedCodeCacheSize=16m $fork_flag"
+  # The young generation, all of which is in use again and again, grows with the old one.
+  jvm_flags="$jvm_flags -Xms6m -XX:NewSize=2m -XX:MaxNewSize=5m"
   # An archive at its original address stays in its file: it is not copied to change the addresses.
   jvm_flags="$jvm_flags -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
+  # Else a thread of Java wakes four times a second to look for unused locks.
+  jvm_flags="$jvm_flags -XX:AsyncDeflationInterval=10000"
   # Give back what only a burst of work has needed.
   jvm_flags="$jvm_flags -XX:TrimNativeHeapInterval=10000 -XX:MaxHeapFreeRatio=40 -XX:-ShrinkHeapInSteps"
 }

@@ -529,10 +529,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         long left = sent + TEST_TIMEOUT.toNanos() - System.nanoTime();
         if (left <= 0) {
           reason =
-              port.map(
-                      to ->
-                          "UDP port %d of %s does not take them"
-                              .formatted(to.getPort(), to.getHostString()))
+              port.map(to -> "UDP port " + to.getPort() + " of " + to.getHostString())
+                  .map(where -> where + " does not take them")
                   .orElse("Serf tells no address of this node");
           return false;
         }
