@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -42,6 +43,18 @@ class OddRegistrationTest {
   void disturbsNoOtherService(@ForAll("bodies") String body, @ForAll("addresses") String address)
       throws IOException {
     Path folder = Files.createTempDirectory(Path.of("target"), "odd");
+    try {
+      register(body, address, folder);
+    } finally {
+      try (Stream<Path> files = Files.walk(folder)) {
+        for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+          Files.delete(file);
+        }
+      }
+    }
+  }
+
+  private static void register(String body, String address, Path folder) {
     ManualClock clock = ManualClock.create();
     LocalServices services = open(clock, folder);
     services.adopt(TAGS);

@@ -84,7 +84,7 @@ final class OperatorFleet implements AutoCloseable {
   private final RoutineFleet fleet;
   private final Map<WebHost, Unit> servers = new HashMap<>();
 
-  /** Makes each value a new one: only that ends the warning about one that was taken back. */
+  /** Makes each value a new one: only that ends the note about one that was taken back. */
   private int published;
 
   /**
