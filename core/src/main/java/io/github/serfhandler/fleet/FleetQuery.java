@@ -8,7 +8,7 @@ import io.github.serfhandler.config.ConfigMessage;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -24,8 +24,8 @@ import java.util.function.BiConsumer;
  * <p><b>No answer is no answer.</b> Gossip can lose a question, and a busy machine is slow. So a
  * question lasts as long as the Serf agent itself waits: 3.2 s for up to 9 members, 6.4 s for up to
  * 99, more with the profile {@code wan}. After a part of it, those are asked again who are silent.
- * It ends at once when all expected nodes have answered. Only nodes where serf-handler is known to
- * have never run get less time, see {@link #brieflyFor}.
+ * It ends at once when all expected nodes have answered. Nobody waits for nodes that are known to
+ * have only Serf, see {@link #notWaitingFor}.
  *
  * <p>The result names each expected node once: it has answered, it cannot answer yet because it has
  * to finish something, or it is silent. What is dangerous is decided on answers alone:
@@ -40,9 +40,6 @@ import java.util.function.BiConsumer;
 public final class FleetQuery {
   /** What Serf allows for an answer by default, with the name of the node. */
   private static final int MAX_ANSWER_BYTES = 1024;
-
-  /** Enough for an answer, unless something is lost or slow. */
-  static final Duration BRIEF = Duration.ofSeconds(1);
 
   private final SerfClient client;
   private final Set<String> serfOnly;
@@ -64,19 +61,6 @@ public final class FleetQuery {
       answers = Collections.unmodifiableSortedMap(answers);
       busy = Collections.unmodifiableSortedMap(busy);
       silent = Collections.unmodifiableSortedSet(silent);
-    }
-
-    /** Returns these with the answers to the same question a second time. */
-    private Answers then(Answers later) {
-      SortedMap<String, Payload> all = new TreeMap<>(answers);
-      all.putAll(later.answers);
-      SortedMap<String, String> stillBusy = new TreeMap<>(busy);
-      stillBusy.putAll(later.busy);
-      stillBusy.keySet().removeAll(all.keySet());
-      SortedSet<String> stillSilent = new TreeSet<>(silent);
-      stillSilent.removeAll(all.keySet());
-      stillSilent.removeAll(stillBusy.keySet());
-      return new Answers(all, stillBusy, stillSilent);
     }
   }
 
@@ -107,12 +91,12 @@ public final class FleetQuery {
   }
 
   /**
-   * Returns one that waits at most a second for some nodes. They are asked nevertheless: the
-   * earliest versions of serf-handler look like them.
+   * Returns one that does not wait for some nodes. They are asked with the others, and an answer
+   * that comes in time counts: serf-handler may just have been installed there.
    *
    * @param nodes see {@link SerfOnlyNodes}
    */
-  public FleetQuery brieflyFor(Set<String> nodes) {
+  public FleetQuery notWaitingFor(Set<String> nodes) {
     return new FleetQuery(client, members, listener, nodes);
   }
 
@@ -138,29 +122,11 @@ public final class FleetQuery {
 
   private Answers ask(
       QueryRequest.Builder question, Collection<String> expected, Set<String> counted) {
-    Duration limit = question.build().timeout();
-    if (Collections.disjoint(serfOnly, expected)
-        || (!limit.isZero() && limit.compareTo(BRIEF) <= 0)) {
-      return await(question, expected, counted);
-    }
-    Answers first = await(question.timeout(BRIEF), expected, counted);
-    Set<String> open = new HashSet<>(first.silent);
-    open.removeAll(serfOnly);
-    open.addAll(first.busy.keySet());
-    if (open.isEmpty()) {
-      return first;
-    }
-    question.timeout(limit.isZero() ? limit : limit.minus(BRIEF));
-    return first.then(await(question, open, counted));
-  }
-
-  private Answers await(
-      QueryRequest.Builder question, Collection<String> expected, Set<String> counted) {
     SortedMap<String, Payload> answers = new TreeMap<>(NaturalOrder.INSTANCE);
     SortedMap<String, String> busy = new TreeMap<>(NaturalOrder.INSTANCE);
     SortedSet<String> silent = new TreeSet<>(NaturalOrder.INSTANCE);
     silent.addAll(expected);
-    if (counted.isEmpty()) {
+    if (serfOnly.containsAll(counted)) {
       return new Answers(answers, busy, silent);
     }
     Duration limit = question.build().timeout();
@@ -168,10 +134,11 @@ public final class FleetQuery {
     if (!limit.isZero() && limit.dividedBy(2).compareTo(patience) < 0) {
       patience = limit.dividedBy(2);
     }
+    List<String> awaited = expected.stream().filter(node -> !serfOnly.contains(node)).toList();
     Map<String, Payload> all =
         client
             .query(
-                question.expect(expected).repeatAfter(patience).build(),
+                question.expect(awaited).repeatAfter(patience).build(),
                 (node, answer) -> {
                   if (!counted.contains(node) || answer.size() > MAX_ANSWER_BYTES) {
                     return false;

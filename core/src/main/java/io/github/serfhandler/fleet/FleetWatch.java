@@ -41,10 +41,10 @@ import org.jspecify.annotations.Nullable;
  * asks them while somebody looks. Thread-safe.
  *
  * <p>It asks once after its start, at a random moment, so that the others learn that it is there.
- * Then it is quiet until {@link #look}. While a person looks, it asks every five seconds; for
- * programs, which look at all nodes again and again, one of the nodes asks each second. Who does
- * not answer, or has other keys, is asked again, and is shown if that changes nothing: a restart of
- * serf-handler is no problem.
+ * Then it is quiet until {@link #look}, but for {@link SerfOnlyWatch}. While a person looks, it
+ * asks every five seconds; for programs, which look at all nodes again and again, one of the nodes
+ * asks each second. Who does not answer, or has other keys, is asked again, and is shown if that
+ * changes nothing: a restart of serf-handler is no problem.
  */
 public final class FleetWatch implements FollowListener, AutoCloseable {
   /** How long a problem of the cluster must last: Serf may be restarting on a node. */
@@ -80,6 +80,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   private final System.Logger log;
   private final ReasonQueries reasons;
   private final ReachWatch reach;
+  private final SerfOnlyWatch serfOnly;
   private final WorkerThread worker = new WorkerThread();
 
   // Used by the thread that follows the agent.
@@ -175,6 +176,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     this.log = log;
     this.reasons = new ReasonQueries(agent, log);
     this.reach = new ReachWatch(nanoTime, log);
+    this.serfOnly = new SerfOnlyWatch(agent, new Memory(), clock, nanoTime, log);
     this.askedAt = nanoTime.getAsLong() - PAUSE_NANOS;
     this.statusAt = askedAt;
     problems.others("cluster", new LastingProblems(this::clusterProblems, PATIENCE, nanoTime));
@@ -255,6 +257,9 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
       }
     }
     reach.read(result.snapshot());
+    if (hasAnswers) {
+      serfOnly.look();
+    }
     isOtherAgent = false;
   }
 
@@ -348,6 +353,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
       StatusQuery query = new StatusQuery(client, seen, nodes);
       long time = clock.millis();
       accept(worker.interruptibly(() -> query.askAsAgent(time)));
+      serfOnly.look();
       accept(
           wantsUses()
               ? worker.interruptibly(() -> query.uses(QueryEnd.TIMEOUT, Optional.empty()))
@@ -410,7 +416,9 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   }
 
   private synchronized byte[] handlers() {
-    return hasAnswers ? SerfOnlyNodes.answer(snapshot.catalog(), known) : new byte[0];
+    return hasAnswers
+        ? SerfOnlyNodes.answer(snapshot.catalog(), known, clock.millis())
+        : new byte[0];
   }
 
   /** Returns the answer to the {@link NodeStatus#QUERY} of another node. */
@@ -480,8 +488,30 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   @Override
   public void close() {
     worker.close();
+    serfOnly.close();
     reasons.close();
     reach.close();
     write();
+  }
+
+  private final class Memory implements SerfOnlyWatch.Memory {
+    @Override
+    public Snapshot snapshot() {
+      synchronized (FleetWatch.this) {
+        return snapshot;
+      }
+    }
+
+    @Override
+    public KnownNodes known() {
+      return FleetWatch.this.known();
+    }
+
+    @Override
+    public void asked(Set<String> answered, Set<String> silent, long until) {
+      synchronized (FleetWatch.this) {
+        known = known.asked(answered, silent, until);
+      }
+    }
   }
 }

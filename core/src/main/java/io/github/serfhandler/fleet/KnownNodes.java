@@ -78,7 +78,10 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    * @param status its last state in the member list
    * @param isListed whether it still is in that list
    * @param since when it left the cluster or the list, in milliseconds since 1970; 0 before that
-   * @param hasHandler whether serf-handler has ever answered there
+   * @param hasHandler whether serf-handler has ever answered there how it is
+   * @param hasAnswered whether anything has ever answered {@link SerfOnlyWatch} there
+   * @param silentUntil until when it counts as a node with only Serf, in milliseconds since 1970; 0
+   *     if nothing has shown that
    * @param port whether Serf runs there; known only of nodes that failed, left or are missing
    */
   public record Known(
@@ -87,10 +90,12 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       boolean isListed,
       long since,
       boolean hasHandler,
+      boolean hasAnswered,
+      long silentUntil,
       Port port) {
 
     private static Known of(Node node) {
-      return new Known(addressOf(node), node.status(), true, 0, false, Port.UNKNOWN);
+      return new Known(addressOf(node), node.status(), true, 0, false, false, 0, Port.UNKNOWN);
     }
 
     private boolean hasLeft() {
@@ -120,20 +125,41 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       Known next = of(node);
       boolean stays = next.hasLeft() ? hasLeft() : next.hasFailed() && hasFailed();
       long left = !next.hasLeft() ? 0 : stays ? since : now;
-      boolean runs = hasHandler && !isRemoved(node);
-      return new Known(next.address, next.status, true, left, runs, stays ? port : Port.UNKNOWN);
+      boolean runs = !isRemoved(node);
+      // A machine that comes back may have been installed anew.
+      boolean isSame = next.status == MemberStatus.ALIVE && next.address.equals(address);
+      return new Known(
+          next.address,
+          next.status,
+          true,
+          left,
+          hasHandler && runs,
+          hasAnswered && runs,
+          isSame ? silentUntil : 0,
+          stays ? port : Port.UNKNOWN);
     }
 
     private Known missing(MemberStatus last, long now) {
-      return new Known(address, last, false, since > 0 ? since : now, hasHandler, port);
+      return new Known(
+          address, last, false, since > 0 ? since : now, hasHandler, hasAnswered, 0, port);
     }
 
     private Known answering() {
-      return new Known(address, status, isListed, since, true, port);
+      return new Known(address, status, isListed, since, true, hasAnswered, 0, port);
+    }
+
+    private Known asked(boolean answers, long until) {
+      return new Known(address, status, isListed, since, hasHandler, answers, until, port);
     }
 
     private Known with(Port found) {
-      return new Known(address, status, isListed, since, hasHandler, found);
+      return new Known(
+          address, status, isListed, since, hasHandler, hasAnswered, silentUntil, found);
+    }
+
+    /** Returns whether it is alive, and nothing has ever answered there. */
+    boolean isSilent() {
+      return isListed && status == MemberStatus.ALIVE && !hasHandler && !hasAnswered;
     }
 
     private JsonObject json() {
@@ -143,6 +169,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           .put("listed", isListed)
           .put("since", since)
           .put("handler", hasHandler)
+          .put("answered", hasAnswered)
+          .put("silent_until", silentUntil)
           .build();
     }
 
@@ -153,6 +181,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           json.required("listed").asBoolean(),
           json.required("since").asLong(),
           json.required("handler").asBoolean(),
+          json.member("answered").map(JsonValue::asBoolean).orElse(false),
+          json.member("silent_until").map(JsonValue::asLong).orElse(0L),
           Port.UNKNOWN);
     }
   }
@@ -243,6 +273,23 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     }
     SortedMap<String, Known> next = new TreeMap<>(nodes);
     names.forEach(name -> next.computeIfPresent(name, (same, known) -> known.answering()));
+    return next.equals(nodes) ? this : new KnownNodes(self, address, next);
+  }
+
+  /**
+   * Returns the same with what {@link SerfOnlyWatch} has found.
+   *
+   * @param until how long the silence counts, in milliseconds since 1970
+   */
+  KnownNodes asked(Collection<String> answered, Collection<String> silent, long until) {
+    SortedMap<String, Known> next = new TreeMap<>(nodes);
+    for (String name : answered) {
+      next.computeIfPresent(name, (same, known) -> known.asked(true, 0));
+    }
+    for (String name : silent) {
+      next.computeIfPresent(
+          name, (same, known) -> known.isSilent() ? known.asked(false, until) : known);
+    }
     return next.equals(nodes) ? this : new KnownNodes(self, address, next);
   }
 

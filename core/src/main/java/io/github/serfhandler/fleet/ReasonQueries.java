@@ -189,11 +189,11 @@ public final class ReasonQueries implements AutoCloseable {
     return ask(client, nodes, Set.of());
   }
 
-  /** The same, which waits only a short time for {@link SerfOnlyNodes}. */
+  /** The same, which does not wait for {@link SerfOnlyNodes}. */
   public static DownReasons ask(SerfClient client, Collection<String> nodes, Set<String> serfOnly) {
     return DownReasons.parse(
         new FleetQuery(client, nodes)
-            .brieflyFor(serfOnly)
+            .notWaitingFor(serfOnly)
             .only(QueryRequest.builder(DownReasons.QUERY), nodes)
             .answers());
   }

@@ -8,23 +8,29 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.fleet.KnownNodes.Known;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Finds the alive nodes where serf-handler has never run, so that a command does not wait for them.
- * Stateless.
+ * Finds the alive nodes that have only Serf, so that nobody waits for them. Stateless.
  *
- * <p>Silence does not show it, and neither does a missing tag: older versions, and nodes without
- * services, have no tag {@link Node#RECORD}. But each resident agent remembers who has ever
- * answered, see {@link KnownNodes}. A command reads that from the file of its node; without the
- * file it asks one resident agent. If none tells, all nodes may run serf-handler.
+ * <p>One silence does not show it, and neither does a missing tag: older versions, and nodes
+ * without services, have no tag {@link Node#RECORD}. A node has only Serf if nothing has ever
+ * answered there, and {@link SerfOnlyWatch} has lately seen it ignore the questions that Serf
+ * delivered. Every other node may run serf-handler, and gets the whole time of a question.
+ *
+ * <p>A command reads that from the file of its node, see {@link KnownNodes}; without the file it
+ * asks one resident agent.
  */
 public final class SerfOnlyNodes {
   /**
@@ -38,6 +44,9 @@ public final class SerfOnlyNodes {
 
   private static final int MAX_BYTES = 880;
 
+  /** Enough for an answer, unless something is lost or slow. */
+  private static final Duration BRIEF = Duration.ofSeconds(1);
+
   private SerfOnlyNodes() {}
 
   /**
@@ -50,10 +59,7 @@ public final class SerfOnlyNodes {
   public static Set<String> find(
       SerfClient client, String self, Catalog members, KnownNodes saved) {
     if (saved.self().equals(self)) {
-      KnownNodes now = saved.next(self, members, /* isOtherAgent= */ false, 0);
-      Set<String> names = of(members, now);
-      names.retainAll(saved.nodes().keySet());
-      return names;
+      return of(members, saved, System.currentTimeMillis());
     }
     Set<String> names = withoutTag(members);
     if (members.nodes().size() <= SMALL_CLUSTER || Set.of(self).containsAll(names)) {
@@ -62,7 +68,7 @@ public final class SerfOnlyNodes {
     List<String> informant = List.of(informant(self, members));
     Payload answer =
         new FleetQuery(client, informant)
-            .only(QueryRequest.builder(QUERY).timeout(FleetQuery.BRIEF), informant)
+            .only(QueryRequest.builder(QUERY).timeout(BRIEF), informant)
             .answers()
             .get(informant.get(0));
     if (answer == null) {
@@ -90,27 +96,56 @@ public final class SerfOnlyNodes {
   }
 
   /** Returns the answer to {@link #QUERY}; empty if it has no room. */
-  static byte[] answer(Catalog members, KnownNodes known) {
+  static byte[] answer(Catalog members, KnownNodes known, long now) {
     Set<String> names = withoutTag(members);
-    names.removeAll(of(members, known));
+    names.removeAll(of(members, known, now));
     byte[] answer = JsonArray.ofTexts(List.copyOf(names)).compact().getBytes(UTF_8);
     return answer.length <= MAX_BYTES ? answer : new byte[0];
   }
 
-  private static Set<String> of(Catalog members, KnownNodes known) {
-    Set<String> names = withoutTag(members);
-    names.removeIf(name -> !known.nodes().containsKey(name) || known.hasHandler(name));
+  /**
+   * Returns their names, as far as a resident agent knows them.
+   *
+   * @param now in milliseconds since 1970
+   */
+  public static Set<String> of(Catalog members, KnownNodes known, long now) {
+    Set<String> names = new HashSet<>();
+    candidates(members, known)
+        .forEach(
+            (name, silentUntil) -> {
+              if (now < silentUntil) {
+                names.add(name);
+              }
+            });
     return names;
+  }
+
+  /**
+   * Returns the nodes without any sign of serf-handler, each with its {@link Known#silentUntil}.
+   */
+  public static Map<String, Long> candidates(Catalog members, KnownNodes known) {
+    Map<String, Long> found = new HashMap<>();
+    for (Node node : members.nodes()) {
+      Known one = isWithoutTag(node) ? known.nodes().get(node.name()) : null;
+      if (one != null && one.isSilent() && one.address().equals(KnownNodes.addressOf(node))) {
+        found.put(node.name(), one.silentUntil());
+      }
+    }
+    return found;
   }
 
   private static Set<String> withoutTag(Catalog members) {
     Set<String> names = new HashSet<>();
     for (Node node : members.nodes()) {
-      if (node.status() == MemberStatus.ALIVE && !hasTag(node)) {
+      if (isWithoutTag(node)) {
         names.add(node.name());
       }
     }
     return names;
+  }
+
+  private static boolean isWithoutTag(Node node) {
+    return node.status() == MemberStatus.ALIVE && !hasTag(node);
   }
 
   private static boolean hasTag(Node node) {

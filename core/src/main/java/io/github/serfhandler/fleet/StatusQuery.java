@@ -56,7 +56,7 @@ public final class StatusQuery {
     // As many as are remembered: the answers of very many nodes would fill the memory.
     Set<String> members = new HashSet<>(known.nodes().keySet());
     members.add(snapshot.self());
-    this.nodes = new FleetQuery(client, members).brieflyFor(serfOnly);
+    this.nodes = new FleetQuery(client, members).notWaitingFor(serfOnly);
     this.snapshot = snapshot;
     this.known = known;
     this.asked = names(MemberStatus.ALIVE);

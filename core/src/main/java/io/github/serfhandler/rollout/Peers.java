@@ -33,6 +33,11 @@ final class Peers {
     List<String> services = List.of();
     List<String> down = List.of();
 
+    /** Whether it has never answered. */
+    boolean isNew = true;
+
+    boolean hasOnlySerf;
+
     /** How often it was asked since its last answer. */
     int questions;
 
@@ -53,9 +58,16 @@ final class Peers {
       return answer != null;
     }
 
+    /** Returns whether it may run serf-handler, and does not answer. */
+    boolean isSilent() {
+      return isAlive && !takesPart() && !hasOnlySerf;
+    }
+
     /** Returns whether a question can bring a better answer. */
     boolean isOpen() {
-      return isAlive && (answer == null || answer.state() == State.BUSY || isFetching());
+      return answer == null
+          ? isSilent()
+          : isAlive && (answer.state() == State.BUSY || isFetching());
     }
 
     boolean isFetching() {
@@ -121,9 +133,7 @@ final class Peers {
 
   /** Returns the nodes that have not answered fewer questions than this. */
   List<Peer> silent(int most) {
-    return all.values().stream()
-        .filter(peer -> peer.isAlive && !peer.takesPart() && peer.questions < most)
-        .toList();
+    return all.values().stream().filter(peer -> peer.isSilent() && peer.questions < most).toList();
   }
 
   List<Peer> participants() {
@@ -224,11 +234,22 @@ final class Peers {
     return order.next(free, having).stream().filter(place -> known.contains(place.node())).toList();
   }
 
+  /**
+   * Returns how often {@link #choose} finds nodes if all goes well, and the silent ones stay so.
+   */
+  int turnsLeft() {
+    List<Place> waiting = new ArrayList<>(places(peer -> !peer.isOffered));
+    Set<Place> known = Set.copyOf(waiting);
+    waiting.addAll(silentPlaces());
+    waiting.sort(ORDER);
+    return order().count(waiting, known::contains, places(peer -> peer.isOffered).size());
+  }
+
   /** Returns the places that the nodes without an answer may have. */
   List<Place> silentPlaces() {
     List<Place> places = new ArrayList<>();
     for (Peer peer : all.values()) {
-      if (peer.isAlive && !peer.takesPart()) {
+      if (peer.isSilent()) {
         for (boolean usesKey : List.of(true, false)) {
           places.add(peer.place(Window.position(peer.name, key, usesKey)));
         }

@@ -251,6 +251,11 @@ public final class Rollout {
     current = current.stream().filter(peer -> peers.get(peer.name) != null).toList();
   }
 
+  /** Takes the members that have only Serf: nobody asks them, or keeps a place in a turn free. */
+  void serfOnly(Set<String> names) {
+    peers.all().forEach(peer -> peer.hasOnlySerf = peer.isNew && names.contains(peer.name));
+  }
+
   /** Takes the answer of a node. */
   public void answered(String node, TurnAnswer answer, long now) {
     Peer peer = peers.get(node);
@@ -260,6 +265,7 @@ public final class Rollout {
     boolean isFirst = peer.answer == null || peer.isFetching();
     peer.answer = answer;
     peer.questions = 0;
+    peer.isNew = false;
     if (!peer.isFetching()) { // Else it would not be late, however long that takes.
       peer.heardAt = now;
     }
@@ -587,7 +593,7 @@ public final class Rollout {
     List<Place> having = peers.places(peer -> peer.isOffered);
     String last = having.isEmpty() ? Window.FIRST : having.get(having.size() - 1).position();
     window = new Window(last, last, last);
-    planned = turn + peers.order().count(peers.places(peer -> !peer.isOffered), having.size());
+    planned = turn + peers.turnsLeft();
     if (peers.participants().stream().anyMatch(Rollout::hasPart)) {
       // They would get the other keys only with the publication, all together.
       fail(End.BUSY, "some of the keys are on their way already");

@@ -16,6 +16,7 @@ import io.github.serfhandler.config.SigningKey;
 import io.github.serfhandler.config.TooLongException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.fleet.FleetQuery;
+import io.github.serfhandler.fleet.SerfOnlyNodes;
 import io.github.serfhandler.rollout.Rollout.Kind;
 import io.github.serfhandler.rollout.Rollout.Member;
 import io.github.serfhandler.rollout.Rollout.Step;
@@ -29,6 +30,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -70,6 +72,11 @@ public final class RolloutLead {
       return Catalog.of(members());
     }
 
+    /** Returns the members that have only Serf, see {@link SerfOnlyNodes}. */
+    default Set<String> serfOnly(Catalog members) {
+      return Set.of();
+    }
+
     /**
      * Asks nodes and passes on the answers, see {@link FleetQuery#all}.
      *
@@ -102,9 +109,14 @@ public final class RolloutLead {
      * Returns the node of a Serf agent.
      *
      * @param services adds the services that the tags do not name
+     * @param serfOnly see {@link #serfOnly}
      * @param offers see {@link #offer}
      */
-    static Host of(SerfClient client, UnaryOperator<Catalog> services, Offers offers) {
+    static Host of(
+        SerfClient client,
+        UnaryOperator<Catalog> services,
+        Function<Catalog, Set<String>> serfOnly,
+        Offers offers) {
       return new Host() {
         @Override
         public AgentStats stats() {
@@ -119,6 +131,11 @@ public final class RolloutLead {
         @Override
         public Catalog catalog() {
           return services.apply(Host.super.catalog());
+        }
+
+        @Override
+        public Set<String> serfOnly(Catalog members) {
+          return serfOnly.apply(members);
         }
 
         @Override
@@ -293,12 +310,14 @@ public final class RolloutLead {
 
   private Optional<Duration> step(long begin) throws InterruptedException {
     Catalog catalog = host.catalog();
+    Set<String> serfOnly = host.serfOnly(catalog);
     rollout.members(members(catalog), begin);
+    rollout.serfOnly(serfOnly);
     Step step = rollout.step(begin);
     observer.changed(this);
     if (step.kind() == Kind.ASK) {
       ask(step);
-      users.prove(catalog, rollout);
+      users.prove(catalog, serfOnly, rollout);
       if (rollout.isAnswered()) {
         return Optional.of(Duration.ZERO);
       }

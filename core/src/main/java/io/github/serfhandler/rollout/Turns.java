@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -114,11 +115,22 @@ final class Turns {
     return true;
   }
 
-  /** Returns how many turns these nodes need if all goes well. */
-  int count(List<Place> waiting, int having) {
+  /**
+   * Returns how many turns these nodes need if all goes well.
+   *
+   * @param takesPart the others only take room in a turn that has begun before them
+   */
+  int count(List<Place> waiting, Predicate<Place> takesPart, int having) {
     int turns = 0;
-    for (int done = 0; done < waiting.size(); turns++) {
-      done += next(waiting.subList(done, waiting.size()), having + done).size();
+    for (int done = 0; done < waiting.size(); ) {
+      if (takesPart.test(waiting.get(done))) {
+        List<Place> turn = next(waiting.subList(done, waiting.size()), having);
+        having += (int) turn.stream().filter(takesPart).count();
+        done += turn.size();
+        turns++;
+      } else {
+        done++;
+      }
     }
     return turns;
   }

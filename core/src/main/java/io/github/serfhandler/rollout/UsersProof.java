@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * users about them, once for the whole turn, and passes the answers on as "does not work yet" while
  * a user is in doubt. The rollout fails if a user does not reach a node, unless it did not before
  * the turn either. A user that is silent keeps its last word; one that has never answered is waited
- * for three times, since it may run no serf-handler.
+ * for three times, since it may run no serf-handler, unless it is known to have only Serf.
  *
  * <p>A reload that restarts the service waits for its users, too, and fails without them. What it
  * prints may hold secrets and stays on its node. So the users are also asked about a node that has
@@ -130,8 +130,12 @@ final class UsersProof {
     }
   }
 
-  /** Asks the users about the nodes that have said that all works, and passes the answers on. */
-  void prove(Catalog members, Rollout rollout) {
+  /**
+   * Asks the users about the nodes that have said that all works, and passes the answers on.
+   *
+   * @param serfOnly the members that are no users, unless they have answered
+   */
+  void prove(Catalog members, Set<String> serfOnly, Rollout rollout) {
     Map<Trial, TurnAnswer> held = new LinkedHashMap<>();
     List<Trial> slow = new ArrayList<>();
     Map<String, Long> seconds = new HashMap<>();
@@ -151,7 +155,7 @@ final class UsersProof {
     }
     boolean needsProof = !seconds.isEmpty();
     slow.forEach(trial -> seconds.put(trial.node, ANY_AGE));
-    Set<String> alive = seconds.isEmpty() ? Set.of() : alive(members);
+    Set<String> alive = seconds.isEmpty() ? Set.of() : alive(members, serfOnly);
     if (!alive.isEmpty()) {
       ask(ReachQuery.of(seconds), alive, members);
     }
@@ -192,11 +196,16 @@ final class UsersProof {
         .ifPresent(doubt -> trial.hint = new Hint(doubt.getValue(), now));
   }
 
-  private static Set<String> alive(Catalog members) {
+  private Set<String> alive(Catalog members, Set<String> serfOnly) {
     return members.nodes().stream()
         .filter(node -> node.status() == MemberStatus.ALIVE)
         .map(Node::name)
+        .filter(name -> !serfOnly.contains(name) || user(name).doubts != null)
         .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  private static boolean isAlive(Catalog members, String name) {
+    return members.node(name).filter(node -> node.status() == MemberStatus.ALIVE).isPresent();
   }
 
   private static boolean hasPort(Node node) {
@@ -231,7 +240,7 @@ final class UsersProof {
             user.silences = QUESTIONS;
           }
         });
-    users.forEach((name, user) -> user.doubts = alive.contains(name) ? user.doubts : null);
+    users.forEach((name, user) -> user.doubts = isAlive(members, name) ? user.doubts : null);
   }
 
   /** Returns why the users do not prove that a node works; empty if they do. */

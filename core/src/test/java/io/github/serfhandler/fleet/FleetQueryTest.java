@@ -87,26 +87,22 @@ class FleetQueryTest {
   }
 
   @Test
-  void givesNodesWithOnlySerfASecondAndTheOthersTheirWholeTime() {
-    FleetQuery mixed = fleet.brieflyFor(Set.of("web2", "web3"));
-    answer(Map.of("web1", "1", "web2", "an early version"));
-    answer(Map.of());
+  void waitsForNoNodeWithOnlySerfButTakesItsAnswer() {
+    FleetQuery mixed = fleet.notWaitingFor(Set.of("web2", "web3"));
+    agent.once(
+        "query",
+        exchange -> { // Serf never ends it.
+          exchange.reply();
+          exchange.reply(Records.response("web2", "just installed".getBytes(UTF_8)));
+          exchange.reply(Records.response("web1", "1".getBytes(UTF_8)));
+        });
     Answers found = mixed.all(question(), List.of("web1", "web2", "web3"));
     assertThat(found.answers()).containsOnlyKeys("web1", "web2");
     assertThat(found.silent()).containsExactly("web3");
+    assertThat(mixed.only(question(), List.of("web3")).silent()).containsExactly("web3");
     assertThat(agent.requests("query"))
-        .hasSize(2)
-        .allSatisfy(
-            query -> assertThat((Long) query.field("Timeout")).isBetween(1L, 1_000_000_000L));
-
-    answer(Map.of("web1", "error: busy"));
-    answer(Map.of("web2", "2"));
-    answer(Map.of("web1", "1", "db1", "1"));
-    found = mixed.all(question(), List.of("web1", "web2", "web3", "db1"));
-    assertThat(agent.requests("query").get(4).field("Timeout")).isEqualTo(0L);
-    assertThat(found.answers()).containsOnlyKeys("web1", "web2", "db1");
-    assertThat(found.busy()).isEmpty();
-    assertThat(found.silent()).containsExactly("web3");
+        .singleElement()
+        .satisfies(query -> assertThat(query.field("Timeout")).isEqualTo(0L));
   }
 
   @Test

@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
@@ -75,6 +76,11 @@ class FleetWatchTest {
         "query",
         exchange -> {
           exchange.reply();
+          if (!NodeStatus.QUERY.equals(exchange.request().field("Name"))) {
+            exchange.reply(Records.ack("web3"));
+            exchange.reply(Records.done());
+            return;
+          }
           boolean isMissed = missed.getAndUpdate(rest -> Math.max(0, rest - 1)) > 0;
           for (String node : List.of("web1", "web2", isMissed ? "web1" : "web3")) {
             exchange.reply(
@@ -140,7 +146,12 @@ class FleetWatchTest {
     clock.advance(later);
     watch.look(/* isUrgent= */ true);
     questions += asked;
-    await().untilAsserted(() -> assertThat(agent.requests("query")).hasSize(questions));
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(agent.requests("query"))
+                    .filteredOn(query -> NodeStatus.QUERY.equals(query.field("Name")))
+                    .hasSize(questions));
   }
 
   private void awaitProblem(String start) {
@@ -179,6 +190,22 @@ class FleetWatchTest {
     KnownNodes known = file().read(KnownNodes.NONE, KnownNodes::parse);
     assertThat(known.hasHandler("web2")).isTrue();
     assertThat(known.hasHandler("web3")).isTrue();
+  }
+
+  @Test
+  void savesWhoHasOnlySerfUntilSerfHandlerStartsThere() {
+    missed.set(Integer.MAX_VALUE);
+    look(Duration.ZERO, 1);
+    await().untilAsserted(() -> assertThat(savedSerfOnly()).containsExactly("web3"));
+    assertThat(watch.answer("web3")).isNotEmpty();
+    assertThat(savedSerfOnly()).isEmpty();
+  }
+
+  private Set<String> savedSerfOnly() {
+    long unused = nanos.addAndGet(Duration.ofSeconds(3).toNanos());
+    watch.writeStatus();
+    KnownNodes saved = file().read(KnownNodes.NONE, KnownNodes::parse);
+    return SerfOnlyNodes.of(THREE.snapshot().catalog(), saved, clock.millis());
   }
 
   @Test

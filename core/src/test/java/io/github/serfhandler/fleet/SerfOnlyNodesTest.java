@@ -2,6 +2,7 @@ package io.github.serfhandler.fleet;
 
 import static io.github.serfhandler.catalog.Fixtures.member;
 import static io.github.serfhandler.client.MemberStatus.ALIVE;
+import static io.github.serfhandler.client.MemberStatus.FAILED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,6 +10,7 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.Records;
 import java.util.ArrayList;
@@ -23,6 +25,8 @@ import org.junit.jupiter.api.Timeout;
 class SerfOnlyNodesTest {
   private static final List<String> PLAIN = IntStream.range(0, 9).mapToObj(i -> "db" + i).toList();
 
+  private static final long UNTIL = Long.MAX_VALUE;
+
   private final FakeAgent agent = FakeAgent.start();
   private final SerfClient client =
       SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
@@ -31,7 +35,10 @@ class SerfOnlyNodesTest {
   private final Catalog members = cluster(PLAIN);
 
   private final KnownNodes known =
-      KnownNodes.NONE.next("web1", members, false, 0).answering(List.of("old"));
+      KnownNodes.NONE
+          .next("web1", members, false, 0)
+          .answering(List.of("old"))
+          .asked(List.of(), PLAIN, UNTIL);
 
   @AfterEach
   void close() {
@@ -64,20 +71,58 @@ class SerfOnlyNodesTest {
   @Test
   void readsWhatTheResidentAgentHasSaved() {
     assertThat(SerfOnlyNodes.find(client, "web1", members, known)).hasSameElementsAs(PLAIN);
-    assertThat(SerfOnlyNodes.find(client, "web1", cluster(List.of("db1", "new")), known))
-        .containsExactly("db1");
+    assertThat(SerfOnlyNodes.find(client, "web1", cluster(List.of("db0", "new")), known))
+        .containsExactly("db0");
     assertThat(agent.requests("query")).isEmpty();
   }
 
   @Test
+  void needsASilenceThatHasNotExpired() {
+    KnownNodes unasked = KnownNodes.NONE.next("web1", members, false, 0);
+    assertThat(SerfOnlyNodes.of(members, unasked, 0)).isEmpty();
+    KnownNodes asked = unasked.asked(List.of(), List.of("db1"), 100);
+    assertThat(SerfOnlyNodes.of(members, asked, 99)).containsExactly("db1");
+    assertThat(SerfOnlyNodes.of(members, asked, 100)).isEmpty();
+  }
+
+  @Test
+  void oneAnswerCountsMoreThanAnySilence() {
+    KnownNodes later =
+        known
+            .asked(List.of("db1"), List.of(), 0)
+            .answering(List.of("db2"))
+            .asked(List.of(), PLAIN, UNTIL);
+    KnownNodes saved = KnownNodes.parse(JsonValue.parse(later.json().compact()));
+    assertThat(SerfOnlyNodes.of(members, saved, 0)).hasSize(7).doesNotContain("db1", "db2");
+    assertThat(saved.hasHandler("db1")).as("status does not miss an earlier version").isFalse();
+  }
+
+  @Test
+  void forgetsTheSilenceOfANodeThatWasAwayOrHasMoved() {
+    Catalog changed =
+        Catalog.of(
+            List.of(
+                member("db0", "10.0.1.2", FAILED),
+                member("db1", "10.0.9.9", ALIVE),
+                member("db2", "10.0.1.4", ALIVE)));
+    assertThat(SerfOnlyNodes.of(changed, known, 0)).containsExactly("db2");
+    KnownNodes back = known.next("web1", changed, false, 1).next("web1", members, false, 2);
+    assertThat(SerfOnlyNodes.of(members, back, 2)).containsExactly("db2");
+  }
+
+  @Test
   void believesTheTagBeforeItsNodeHasAnswered() {
-    KnownNodes early = KnownNodes.NONE.next("old", members, false, 0);
+    KnownNodes early =
+        KnownNodes.NONE
+            .next("old", members, false, 0)
+            .asked(List.of(), PLAIN, UNTIL)
+            .asked(List.of(), List.of("web1"), UNTIL);
     assertThat(SerfOnlyNodes.find(client, "old", members, early)).hasSameElementsAs(PLAIN);
   }
 
   @Test
   void asksANodeWithTheTagIfNothingIsSaved() {
-    assertThat(findWith(SerfOnlyNodes.answer(members, known))).hasSameElementsAs(PLAIN);
+    assertThat(findWith(SerfOnlyNodes.answer(members, known, 0))).hasSameElementsAs(PLAIN);
     assertThat(agent.requests("query").get(0).field("FilterNodes")).isEqualTo(List.of("web1"));
   }
 
@@ -91,6 +136,6 @@ class SerfOnlyNodesTest {
   @Test
   void doesNotAnswerWithAPartOfTheNodes() {
     List<String> many = IntStream.range(0, 200).mapToObj(i -> "app" + i).toList();
-    assertThat(SerfOnlyNodes.answer(cluster(many), known)).isEmpty();
+    assertThat(SerfOnlyNodes.answer(cluster(many), known, 0)).isEmpty();
   }
 }

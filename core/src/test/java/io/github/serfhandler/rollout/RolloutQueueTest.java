@@ -194,6 +194,29 @@ class RolloutQueueTest {
   }
 
   @Test
+  void waitsForNoNodeThatHasOnlySerf() throws Exception {
+    Follower web1 = new Follower("web1");
+    SimulatedNode plain = fleet.nodes.get(3);
+    plain.isUp = false;
+    web1.host.serfOnly.add(plain.name);
+    web1.host.users = query -> Map.of();
+    web1.finds("new");
+    runFor(150);
+    assertThat(web1.results).containsExactly("published 13");
+    assertThat(web1.host.awaited).hasSize(4).doesNotContain(plain.name);
+  }
+
+  @Test
+  void believesAUserThatSeemsToHaveOnlySerf() throws Exception {
+    Follower web1 = new Follower("web1");
+    web1.host.serfOnly.add("node0");
+    usersSay(web1, node -> List.of(new Doubt(node, "shop/web: connecting", 0, false)));
+    web1.finds("new");
+    runFor(150);
+    assertThat(web1.results).singleElement().asString().startsWith("FAILED");
+  }
+
+  @Test
   void publishesWhatWorksOnAllNodes() throws Exception {
     Follower web1 = new Follower("web1");
     web1.host.busy.add("node3"); // Whoever is busy is asked again.

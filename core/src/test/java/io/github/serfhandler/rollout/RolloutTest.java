@@ -9,6 +9,7 @@ import io.github.serfhandler.rollout.Rollout.Member;
 import io.github.serfhandler.rollout.Rollout.Step;
 import io.github.serfhandler.rollout.TurnAnswer.State;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -62,6 +63,29 @@ class RolloutTest {
   @ValueSource(strings = {"web2", "web4"}) // The first in the order, and the last.
   void endsIfANodeHasLostTheContentInItsTurn(String loser) {
     assertThat(secondsUntilItFails(loser, READY)).isBetween(80L, 100L);
+  }
+
+  /** A node that does not answer takes room in a turn, wherever it is in the order. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void makesAsManyTurnsAsItHasPlanned(boolean hasOnlySerf) {
+    Set<Integer> counts = new HashSet<>();
+    for (int silent = 0; silent < 20; silent++) {
+      Rollout one = new Rollout(new Key("shop", "db"), Duration.ZERO, Duration.ofMinutes(1));
+      List<String> nodes = List.of("web1", "web2", "web3", "db" + silent);
+      one.members(
+          nodes.stream().map(name -> new Member(name, true, List.of(), List.of())).toList(), 0);
+      one.serfOnly(hasOnlySerf ? Set.of("db" + silent) : Set.of());
+      for (int now = 0; now < 100 && one.step(now).kind() == Kind.ASK; now++) {
+        for (String node : nodes.subList(0, 3)) {
+          boolean hasIt = one.having().contains(node);
+          one.answered(node, hasIt ? new TurnAnswer(State.LENT, true, 1, 1, "") : READY, now);
+        }
+      }
+      assertThat(one.turns()).hasSize(one.planned());
+      counts.add(one.planned());
+    }
+    assertThat(counts).isEqualTo(hasOnlySerf ? Set.of(2) : Set.of(2, 3));
   }
 
   /** Its publisher has ended, and another one wants to change more keys. */

@@ -1,5 +1,6 @@
 package io.github.serfhandler.rollout;
 
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
@@ -29,6 +30,12 @@ final class SimulatedHost implements RolloutLead.Host {
   final Set<String> busy = new HashSet<>();
 
   int queries;
+
+  /** The nodes that are known to have only Serf. */
+  final Set<String> serfOnly = new HashSet<>();
+
+  /** Whom any question has waited for. */
+  final Set<String> awaited = new HashSet<>();
 
   /** Returns what nodes answer to a {@link ReachQuery}, by their names. */
   Function<ReachQuery, Map<String, List<Doubt>>> users =
@@ -82,6 +89,7 @@ final class SimulatedHost implements RolloutLead.Host {
       Set<String> expected,
       BiConsumer<String, Payload> answers) {
     QueryRequest request = question.build();
+    awaited.addAll(expected);
     if (request.name().equals(ReachQuery.NAME)) {
       users
           .apply(ReachQuery.parse(request.payload().bytes()))
@@ -104,6 +112,11 @@ final class SimulatedHost implements RolloutLead.Host {
         answers.accept(node.name, Payload.of(answer.payload()));
       }
     }
+  }
+
+  @Override
+  public Set<String> serfOnly(Catalog members) {
+    return serfOnly;
   }
 
   @Override

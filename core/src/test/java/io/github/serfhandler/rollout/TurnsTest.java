@@ -32,7 +32,7 @@ class TurnsTest {
     for (int done = 0; done < places.size(); done += all.get(all.size() - 1).size()) {
       all.add(turns.next(places.subList(done, places.size()), done));
     }
-    assertThat(turns.count(places, 0)).isEqualTo(all.size());
+    assertThat(turns.count(places, place -> true, 0)).isEqualTo(all.size());
     return all;
   }
 

@@ -309,6 +309,7 @@ final class DrainWait {
     UseQuery query = new UseQuery(self, names, inUse);
     SortedSet<String> expected = fleet.alive();
     expected.removeIf(node -> answers.containsKey(node) && reasonOf(node).isEmpty());
+    fleet.expect(expected.stream().filter(answers::containsKey).toList()); // They have answered.
     ask(fleet, query, expected);
     // Nodes of other products may run no serf-handler, or another program that answers.
     SortedSet<String> users = fleet.matching(ServiceTags.PRODUCTS, EVERY_PRODUCT);
@@ -316,16 +317,16 @@ final class DrainWait {
     if (!hasAgent) {
       users.remove(self);
     }
-    // Settings can name a product, too, and an earlier version looks like Serf alone.
     Set<String> silent = new HashSet<>(expected);
-    silent.removeIf(node -> !users.contains(node) && (inUse || !fleet.runsNone(node)));
+    silent.retainAll(users);
     silent.removeAll(answers.keySet());
     SortedMap<String, String> silence = fleet.explainMissingAnswers(silent);
     silent.removeIf(node -> !ProductNodes.OLDER.equals(silence.get(node)));
+    silent.removeAll(fleet.withFirstVersion(silent, services.get(0).product()));
     if (!silent.isEmpty()) { // They have answered another question, so they may have been busy.
       ask(fleet, query, silent);
     }
-    silence.keySet().removeIf(node -> answers.containsKey(node) || !users.contains(node));
+    silence.keySet().removeAll(answers.keySet());
     for (String node : expected) {
       reasonOf(node).ifPresent(reason -> open.put(node, reason));
       answers.putIfAbsent(node, "");

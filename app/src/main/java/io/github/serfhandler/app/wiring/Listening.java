@@ -20,6 +20,7 @@ import io.github.serfhandler.events.AgentHandlers.HandlerLimits;
 import io.github.serfhandler.events.HandlerStatus;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.fleet.SerfOnlyNodes;
 import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.health.LocalServices;
@@ -179,6 +180,9 @@ public final class Listening {
         RolloutLead.Host.of(
             client,
             members -> services == null ? members : services.complete(members),
+            members ->
+                SerfOnlyNodes.of(
+                    members, ClusterReport.knownNodes(settings), System.currentTimeMillis()),
             update -> replica.store().offer(update)),
         new RolloutLead.Options(
             Rollout.SOAK, Rollout.TIMEOUT, Wiring.limits(settings), Wiring.ownSigningKey(settings)),

@@ -239,7 +239,7 @@ class EtcdCommandTest {
   @Test
   void waitsAsLongAsSerfIfAllAskedNodesSeemToHaveOnlySerf() throws IOException {
     String known =
-        "{\"address\":\"127.0.0.1:7946\",\"listed\":true,\"since\":0,\"status\":\"alive\",\"handler\":false}";
+        "{\"address\":\"127.0.0.1:7946\",\"listed\":true,\"since\":0,\"status\":\"alive\",\"handler\":false,\"silent_until\":9999999999999}";
     Files.writeString(
         Files.createDirectories(temp.resolve("conf/.serf-handler")).resolve("nodes.json"),
         "{\"self\":\"node1\",\"address\":\"127.0.0.1:7946\",\"nodes\":{\"node2\":%s}}"

@@ -429,6 +429,19 @@ class LocalServiceCommandsTest {
     assertDrainWaitsForLb1();
   }
 
+  @Test
+  void drainDoesNotAskTheFirstVersionAgain() {
+    agent.members(
+        FakeMember.named("fake").withTag("svc", "shop/web:80"),
+        FakeMember.named("lb1").withTag("products", "shop"));
+    answerNext("fake=ok");
+    answerNext();
+    answerNext("lb1={\"products\":[]}");
+    answerNext("lb1=error: not a question for a status");
+    assertThat(waiting("drain", "shop/web", "1m").err()).contains("lb1: its serf-handler does not");
+    assertThat(agent.requests("query")).hasSize(4);
+  }
+
   private void assertDrainWaitsForLb1() {
     Run drain = waiting("drain", "shop/web", "1s");
     assertThat(drain.status()).as(drain.toString()).isEqualTo(1);
@@ -439,12 +452,7 @@ class LocalServiceCommandsTest {
   @ParameterizedTest
   @ValueSource(strings = {"products", "role"}) // Without the tag, its settings name the product.
   void drainWaitsForASlowUserThatSeemsToHaveOnlySerf(String tag) throws IOException {
-    String known =
-        "{\"address\":\"127.0.0.1:7946\",\"listed\":true,\"since\":0,\"status\":\"alive\",\"handler\":false}";
-    Files.writeString(
-        Files.createDirectories(conf.resolve(".serf-handler")).resolve("nodes.json"),
-        "{\"self\":\"fake\",\"address\":\"127.0.0.1:7946\",\"nodes\":{\"lb1\":%s}}"
-            .formatted(known));
+    knowNoHandlerOnLb1(0);
     agent.members(
         FakeMember.named("fake").withTag("svc", "shop/web:80"),
         FakeMember.named("lb1").withTag(tag, "shop"));
@@ -461,6 +469,46 @@ class LocalServiceCommandsTest {
           exchange.reply(Records.done());
         });
     assertDrainWaitsForLb1();
+  }
+
+  private void knowNoHandlerOnLb1(long silentUntil) throws IOException {
+    Files.writeString(
+        Files.createDirectories(conf.resolve(".serf-handler")).resolve("nodes.json"),
+        """
+        {"self": "fake", "address": "127.0.0.1:7946", "nodes": {"lb1": {"address": "127.0.0.1:7946",
+         "listed": true, "since": 0, "status": "alive", "handler": false, "silent_until": %d}}}
+        """
+            .formatted(silentUntil));
+  }
+
+  @Test
+  void drainWaitsForANodeWithOnlySerfOnceItAnswers() throws IOException {
+    knowNoHandlerOnLb1(Long.MAX_VALUE);
+    agent.members(
+        FakeMember.named("fake").withTag("svc", "shop/web:80"),
+        FakeMember.named("lb1").withTag("products", "shop"));
+    answerNext("fake=ok");
+    assertThat(waiting("drain", "shop/web", "1m").err()).contains("lb1: no serf-handler answers");
+    assertThat(agent.requests("query")).hasSize(1);
+    answerNext("lb1=not yet: HAProxy uses it", "fake=ok");
+    answerNext("fake=ok", "lb1=ok");
+    Run drain = waiting("drain", "shop/web", "1m");
+    assertThat(drain.status()).as(drain.toString()).isZero();
+    assertThat(agent.requests("query")).hasSize(3);
+  }
+
+  /** Answers the next query in this order; each is NODE=TEXT. */
+  private void answerNext(String... answers) {
+    agent.once(
+        "query",
+        exchange -> {
+          exchange.reply();
+          for (String answer : answers) {
+            String[] parts = answer.split("=", 2);
+            exchange.reply(Records.response(parts[0], parts[1].getBytes(UTF_8)));
+          }
+          exchange.reply(Records.done());
+        });
   }
 
   /** As after a reboot with wrong settings: Serf has lost the tags, and no agent starts. */

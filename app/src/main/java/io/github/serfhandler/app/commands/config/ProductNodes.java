@@ -79,8 +79,8 @@ public final class ProductNodes {
   /** See {@link #runsNone}; null before the first question. */
   private @Nullable Set<String> serfOnly;
 
-  /** Those of {@link #serfOnly} that have not answered about their configuration either. */
-  private final Set<String> absent = new HashSet<>();
+  /** The nodes where nothing has ever answered; read with {@link #serfOnly}, which it includes. */
+  private final Set<String> unheard = new HashSet<>();
 
   /** Whether a node knows only the messages and signatures of the first format. */
   private boolean hasFirstFormat;
@@ -243,42 +243,35 @@ public final class ProductNodes {
 
   /**
    * Asks all nodes for their status, until the expected ones have answered or the time is over.
-   * Nodes that have only Serf get a second, the first time; they do not count as silent.
+   * Nodes that have only Serf do not count as silent; nor do those that this question shows to be
+   * such.
    *
    * @param subject the payload of the query, see {@link ConfigStatus}
    * @param timeout 0 for as long as the Serf agent waits
    */
   Answers ask(String subject, Collection<String> expected, Duration timeout) {
-    List<String> able = expected.stream().filter(node -> !absent.contains(node)).toList();
-    Answers answers = ask(subject, able, true, timeout);
-    answers.silent.stream().filter(this::runsNone).forEach(absent::add);
-    return withoutAbsent(answers);
-  }
-
-  private Answers withoutAbsent(Answers answers) {
+    Answers answers = ask(subject, expected, true, timeout);
+    if (timeout.isZero()) { // They have had the whole time.
+      answers.silent.stream().filter(unheard::contains).forEach(serfOnly()::add);
+    }
     SortedSet<String> silent = new TreeSet<>(answers.silent);
-    silent.removeAll(absent);
+    silent.removeAll(serfOnly());
     return new Answers(answers.statuses, answers.errors, answers.busy, silent);
   }
 
   /**
    * Asks all nodes for their version of a key, before it is changed. If all nodes of its product
    * seem to have only Serf, they get the whole time: nobody else can tell the version.
-   *
-   * @param waits whether the command vouches for all nodes. Then such nodes always get the whole
-   *     time, once: one may be slow and have an earlier version
    */
-  Answers askBeforeChange(Key key, boolean waits) {
+  Answers askBeforeChange(Key key) {
     SortedSet<String> nodes = of(key.product());
-    boolean hasOthers = !serfOnly().containsAll(nodes);
-    Set<String> doubtful = new HashSet<>(hasOthers && !waits ? Set.of() : nodes);
-    doubtful.removeIf(node -> !runsNone(node) || absent.contains(node));
-    serfOnly().removeAll(doubtful);
+    if (!serfOnly().containsAll(nodes) && !unheard.containsAll(nodes)) {
+      return ask(key.toString(), nodes, Duration.ZERO);
+    }
+    expect(nodes);
     Answers answers = ask(key.toString(), nodes, Duration.ZERO);
-    doubtful.retainAll(answers.silent);
-    serfOnly().addAll(doubtful);
-    absent.addAll(doubtful);
-    return hasOthers ? withoutAbsent(answers) : answers;
+    serfOnly().addAll(answers.silent);
+    return answers;
   }
 
   /**
@@ -363,35 +356,53 @@ public final class ProductNodes {
    * Returns whether a node has only Serf, see {@link SerfOnlyNodes}, and has not answered this
    * object. {@code status} does not miss a serf-handler there either.
    */
-  public boolean runsNone(String node) {
+  boolean runsNone(String node) {
     return serfOnly().contains(node);
   }
 
   /** Waits for these nodes as for all others, although they may have only Serf. */
-  void expect(Collection<String> nodes) {
+  public void expect(Collection<String> nodes) {
     serfOnly().removeAll(nodes);
-    absent.removeAll(nodes);
+    unheard.removeAll(nodes);
   }
 
-  private Set<String> serfOnly() {
+  /**
+   * Returns those of some nodes that say within a second that they have the first version, which
+   * knows no question but that about its configuration.
+   */
+  public Set<String> withFirstVersion(Collection<String> nodes, String product) {
+    Set<String> first = new HashSet<>();
+    for (Map.Entry<String, Payload> answer :
+        query(question(product, Duration.ofSeconds(1)), nodes, false).answers().entrySet()) {
+      if (FirstStatusFormat.isRequested(answer.getValue().text())) {
+        first.add(answer.getKey());
+      }
+    }
+    return first;
+  }
+
+  /** Returns the nodes of {@link #runsNone}. */
+  Set<String> serfOnly() {
     if (serfOnly == null) {
       KnownNodes saved = ClusterReport.knownNodes(invocation.settings());
       serfOnly = new HashSet<>(SerfOnlyNodes.find(client, self(), catalog, saved));
+      unheard.addAll(serfOnly);
+      if (saved.self().equals(self())) {
+        unheard.addAll(SerfOnlyNodes.candidates(catalog, saved).keySet());
+      }
     }
     return serfOnly;
   }
 
   /**
    * Returns why nodes do not answer another question than that about their configuration, which all
-   * versions of serf-handler answer. From now on they get the whole time: earlier versions look as
-   * if they had only Serf.
+   * versions of serf-handler answer.
    */
   public SortedMap<String, String> explainMissingAnswers(Collection<String> nodes) {
     SortedMap<String, String> reasons = explainSilence(nodes);
     List<String> alive = new ArrayList<>(reasons.keySet());
-    alive.removeIf(node -> !NO_AGENT.equals(reasons.get(node)));
+    alive.removeIf(node -> !NO_AGENT.equals(reasons.get(node)) || runsNone(node));
     if (!alive.isEmpty()) {
-      expect(alive);
       Answers answers = ask("", alive, false, Duration.ZERO);
       alive.removeAll(answers.silent());
       alive.forEach(node -> reasons.put(node, OLDER));
@@ -415,7 +426,7 @@ public final class ProductNodes {
                   open.remove(node);
                   showProgress(expected.size() - open.size(), expected.size());
                 })
-            .brieflyFor(serfOnly());
+            .notWaitingFor(serfOnly());
     showProgress(0, expected.size());
     try {
       FleetQuery.Answers found =

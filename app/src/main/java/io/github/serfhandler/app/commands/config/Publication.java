@@ -261,9 +261,7 @@ public final class Publication {
     }
     Optional<Version> own = local.store().newest(key);
     // All of them: the one that answers last may be the one that wants changes in turns.
-    boolean waits =
-        invocation.value(NodeResults.WAIT) || invocation.value(RollingPublication.ROLLING);
-    ProductNodes.Answers answers = fleet.askBeforeChange(key, waits).knowing(own);
+    ProductNodes.Answers answers = fleet.askBeforeChange(key).knowing(own);
     NextVersion next = NextVersion.of(key, own, answers, Wiring.trust(settings), invocation::warn);
     warnOfStore(key, answers);
     if (base.isPresent()) {

@@ -62,9 +62,10 @@ final class RollingPublication {
         RolloutLead.Host.of(
             client,
             Wiring.records(invocation.settings()),
+            members -> fleet.serfOnly(),
             update -> new LocalCopy(invocation).offer(update, fleet));
     this.fleet = fleet;
-    this.answers = fleet.askBeforeChange(key, /* waits= */ true);
+    this.answers = fleet.askBeforeChange(key);
     this.options =
         new RolloutLead.Options(
             invocation.value(SOAK),

@@ -426,11 +426,13 @@ class PublishCommandTest {
     assertThat(fleet.queries("config_status").stream().skip(before))
         .as("one question and its repetition, however long --timeout is")
         .hasSize(2);
+    String unasked = Files.readString(known);
+    Files.writeString(known, unasked.replace("false", "false,\"silent_until\":" + Long.MAX_VALUE));
     before = fleet.queries("config_status").size();
-    assertThat(publish().status()).isZero();
-    assertThat(fleet.queries("config_status").get(before).field("Timeout"))
-        .as("without --wait, not as long as Serf waits")
-        .isNotEqualTo(0L);
+    assertThat(publish("--wait").assertDone().out()).contains("node10   absent");
+    assertThat(fleet.queries("config_status").stream().skip(before))
+        .as("no repetition for a node that the agent has found silent")
+        .hasSize(1);
     assertThat(Run.of("config", "status", "shop", "db", fleet.option(), conf()).assertDone().out())
         .containsPattern("node10 +- +- +absent +serf-handler has never run there");
     assertThat(publish("--wait", "--wait-for=node10", "--timeout=300ms").status()).isEqualTo(1);
