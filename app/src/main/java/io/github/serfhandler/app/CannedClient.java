@@ -5,13 +5,15 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.ConnectException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Sends constant requests to the HTTP API, as applications and dashboards do. Then it ends this
- * process, as a signal does.
+ * Sends constant requests to the HTTP API and to DNS, as applications and dashboards do. Then it
+ * ends this process, as a signal does.
  */
 final class CannedClient extends Thread {
   /** Method, path and body. */
@@ -30,16 +32,24 @@ final class CannedClient extends Thread {
     {"GET", "/ui/data/state", ""},
   };
 
+  /** The question for the SRV records of {@code mysql.service.p.serf}. */
+  private static final String QUESTION =
+      "\0\1\1\0\0\1\0\0\0\0\0\0" + "\5mysql\7service\1p\4serf\0" + "\0\41\0\1";
+
+  private static final int DNS_TIMEOUT_MILLIS = 10_000;
+
   private static final long PAUSE_NANOS = 50_000_000;
 
   /** A minute: on a busy machine an agent needs many seconds until it listens. */
   private static final int TRIES = 1200;
 
   private final int port;
+  private final int dnsPort;
 
-  /** Creates a client of the API at this port of the loopback interface. */
-  CannedClient(int port) {
+  /** Creates a client of API and DNS at these ports of the loopback interface. */
+  CannedClient(int port, int dnsPort) {
     this.port = port;
+    this.dnsPort = dnsPort;
     setDaemon(true);
   }
 
@@ -47,6 +57,7 @@ final class CannedClient extends Thread {
   public void run() {
     try {
       ask();
+      askDns();
     } catch (IOException e) {
       // Perhaps the port was taken. The classes so far are recorded.
     }
@@ -69,6 +80,16 @@ final class CannedClient extends Thread {
         out.write((head + body).getBytes(US_ASCII));
         long unused = socket.getInputStream().transferTo(OutputStream.nullOutputStream());
       }
+    }
+  }
+
+  private void askDns() throws IOException {
+    byte[] question = QUESTION.getBytes(US_ASCII);
+    try (DatagramSocket socket = new DatagramSocket()) {
+      socket.connect(InetAddress.getLoopbackAddress(), dnsPort);
+      socket.setSoTimeout(DNS_TIMEOUT_MILLIS);
+      socket.send(new DatagramPacket(question, question.length));
+      socket.receive(new DatagramPacket(question, question.length));
     }
   }
 

@@ -65,9 +65,10 @@ final class TrainingRun {
       agent.exitAfter(MEMBER_READS);
     } else if (command.equals("ports")) {
       int api = freePort();
+      int dns = freePort();
       String ports = "api.listen: 127.0.0.1:%d%ndns.listen: 127.0.0.1:%d%n";
-      Files.writeString(settings, ports.formatted(api, freePort()), StandardOpenOption.APPEND);
-      new CannedClient(api).start();
+      Files.writeString(settings, ports.formatted(api, dns), StandardOpenOption.APPEND);
+      new CannedClient(api, dns).start();
     }
     // As every start begins and ends; it does not return.
     Main.main(new String[] {command.equals("event") ? command : "agent"});

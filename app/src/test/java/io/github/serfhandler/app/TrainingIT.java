@@ -125,6 +125,7 @@ class TrainingIT {
     Set<String> trained = training("ports");
     assertThat(training("agent")).noneMatch(name -> name.startsWith("org.eclipse.jetty."));
     int port = FreePort.find();
+    int dnsPort = FreePort.find();
     PackagedProgram agent =
         programs.start(
             logging("start"),
@@ -132,13 +133,18 @@ class TrainingIT {
             "--rpc-addr=" + agent().rpcAddr(),
             "--conf-dir=" + folder.resolve("conf"),
             "--api-listen=127.0.0.1:" + port,
-            "--dns-listen=127.0.0.1:" + FreePort.find());
+            "--dns-listen=127.0.0.1:" + dnsPort);
     agent.awaitErr("dns listens");
     agent.awaitErr("updated services.json"); // Before that, the API has no answer.
     URL services = URI.create("http://127.0.0.1:" + port + "/v1/health/service/web").toURL();
     try (InputStream answer = services.openStream()) {
       assertThat(answer.readAllBytes()).asString().contains("node1");
     }
+    PackagedProgram dig =
+        programs.shell(
+            folder, "dig +short +time=60 @127.0.0.1 -p " + dnsPort + " web.service.serf SRV");
+    assertThat(dig.status()).isZero();
+    assertThat(dig.out()).contains("node1");
     assertThat(agent.signal("TERM").status()).isZero();
     assertThat(classes("start"))
         .filteredOn(name -> name.matches("io.github.serfhandler.(api|dns|http).*"))
