@@ -31,14 +31,14 @@ public final class EventStream extends SerfStream<SerfEvent> {
   private final IdleMoment idle;
   private final AtomicBoolean closing = new AtomicBoolean();
 
-  EventStream(SerfClientOptions options, EventFilter filter, Runnable onClose) {
+  EventStream(SerfClientOptions options, EventFilter filter, IdleMoment idle, Runnable onClose) {
     super(
         options,
         RpcCommand.STREAM,
         w -> w.map(1).string("Type").string(filter.withQuery(END_QUERY).toString()),
         Replies::event,
         onClose);
-    this.idle = new IdleMoment(options);
+    this.idle = idle;
   }
 
   /**

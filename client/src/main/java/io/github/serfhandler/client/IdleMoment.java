@@ -23,7 +23,8 @@ final class IdleMoment {
   /** Each query also reaches the other nodes, which drop it. */
   private static final int MAX_QUERIES = 20;
 
-  private static final Duration COMMAND_LIMIT = Duration.ofSeconds(1);
+  /** An agent that hangs delays the end of a stream by this. */
+  static final Duration COMMAND_LIMIT = Duration.ofSeconds(1);
 
   /** The agent rejects later answers, and delivers the query in any case. */
   private static final Duration NO_ANSWERS = Duration.ofMillis(10);
@@ -45,10 +46,10 @@ final class IdleMoment {
   @GuardedBy("this")
   private boolean cancelled;
 
-  IdleMoment(SerfClientOptions options) {
+  IdleMoment(SerfClientOptions options, Duration commandLimit) {
     this.options =
         new SerfClientOptions(
-            options.address(), options.authKey(), options.agentUid(), COMMAND_LIMIT, COMMAND_LIMIT);
+            options.address(), options.authKey(), options.agentUid(), commandLimit, commandLimit);
   }
 
   /** Reports that the stream has delivered a query with this payload. */

@@ -10,6 +10,7 @@ import io.github.serfhandler.client.internal.RpcCommand;
 import io.github.serfhandler.client.internal.Texts;
 import io.github.serfhandler.client.internal.Wire;
 import io.github.serfhandler.client.internal.msgpack.MsgpackWriter;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
@@ -332,7 +333,13 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
    * @return the stream; the caller closes it at the end of the program
    */
   public EventStream stream(EventFilter filter) {
-    return started(onClose -> new EventStream(options, filter, onClose));
+    return stream(filter, IdleMoment.COMMAND_LIMIT);
+  }
+
+  /** The same with this limit for each command before the end of the stream. */
+  EventStream stream(EventFilter filter, Duration limit) {
+    IdleMoment idle = new IdleMoment(options, limit);
+    return started(onClose -> new EventStream(options, filter, idle, onClose));
   }
 
   /**

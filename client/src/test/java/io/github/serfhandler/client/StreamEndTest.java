@@ -44,6 +44,10 @@ class StreamEndTest {
     client.close();
   }
 
+  private EventStream stream(EventFilter filter) {
+    return client.stream(filter, TestClients.TIMEOUT);
+  }
+
   /** Delivers a query to the streams as an agent does to its own node. */
   private void deliver(Exchange x, String... newerEvents) throws IOException {
     x.proceed();
@@ -68,7 +72,7 @@ class StreamEndTest {
           x.await(ended);
           deliver(x);
         });
-    EventStream stream = client.stream(EventFilter.parse("user"));
+    EventStream stream = stream(EventFilter.parse("user"));
     CompletableFuture<Void> closing = Async.run(stream::close);
     Request query = agent.awaitRequest("query", 1);
     assertThat(query.field("FilterNodes")).isEqualTo(List.of("n1"));
@@ -87,13 +91,13 @@ class StreamEndTest {
   void triesAgainWhileTheAgentHasBegunWithAnotherEvent() {
     agent.once("query", x -> deliver(x, "user-event: deploy"));
     agent.on("query", this::deliver);
-    client.stream(EventFilter.all()).close();
+    stream(EventFilter.all()).close();
     assertThat(agent.requests("query")).hasSize(2);
   }
 
   @Test
   void doesNotDeliverTheQueriesOfOthers() {
-    EventStream stream = client.stream(EventFilter.all());
+    EventStream stream = stream(EventFilter.all());
     int pushed =
         agent.push(Records.query(1, 1, EventStream.END_QUERY, new byte[] {1}))
             + agent.push(Records.query(2, 2, "load", new byte[0]));
@@ -105,7 +109,7 @@ class StreamEndTest {
 
   @Test
   void aSecondCallClosesAtOnce() {
-    EventStream stream = client.stream(EventFilter.all());
+    EventStream stream = stream(EventFilter.all());
     CompletableFuture<Void> closing = Async.run(stream::close);
     Request unused = agent.awaitRequest("query", 1); // Never delivered.
     stream.close();
@@ -116,7 +120,7 @@ class StreamEndTest {
   @Test
   void sendsNothingIfTheAgentHasNoScripts() {
     agent.reset("stats");
-    client.stream(EventFilter.all()).close();
+    stream(EventFilter.all()).close();
     assertThat(agent.requests("query")).isEmpty();
   }
 }
