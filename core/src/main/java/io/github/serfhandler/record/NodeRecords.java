@@ -108,8 +108,8 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   @GuardedBy("this")
   private final Map<String, Long> awaited = new HashMap<>();
 
-  /** Whether this process asks for what is missing. */
-  private boolean isKept = true;
+  /** Reads the files that another process has changed; null if this one keeps the copies. */
+  private @Nullable Runnable reader;
 
   /** The node whose record this process writes; empty before it does so. */
   @GuardedBy("this")
@@ -140,16 +140,31 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   }
 
   /**
-   * Returns the copies that the agent keeps in a configuration directory, for a command. If none
-   * runs, they count only if the tags confirm them.
+   * Returns the copies that the agent keeps in a configuration directory, for a command. Each
+   * {@link #apply} sees them as they are then. If no agent runs, they count only if the tags
+   * confirm them.
    */
   public static NodeRecords read(FileStore store, Path confDir) {
     NodeRecords records = new NodeRecords();
-    records.isKept = false;
-    if (RecordFiles.folder(confDir).toFile().exists()) {
-      new RecordFiles(store, confDir, log()).read(records);
-    }
+    records.reader =
+        new Runnable() {
+          private @Nullable RecordFiles files;
+
+          @Override
+          public void run() {
+            if (RecordFiles.folder(confDir).toFile().exists()) {
+              files = files == null ? new RecordFiles(store, confDir, log()) : files;
+              files.read(records);
+            }
+          }
+        };
+    records.reader.run();
     return records;
+  }
+
+  /** Returns whether this process asks for what is missing. */
+  private boolean isKept() {
+    return reader == null;
   }
 
   /** No constant: a short command would wait for the start of logging. */
@@ -246,7 +261,13 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
 
   /** Takes a copy from a file. */
   synchronized void restore(NodeRecord record, Instant writtenAt) {
-    keep(new Copy(record, writtenAt));
+    Copy copy = new Copy(record, writtenAt);
+    Copy old = copies.get(record.node());
+    if (old != null && !isKept()) {
+      copy.isConfirmed = old.isConfirmed;
+      copy.lostAt = old.lostAt;
+    }
+    keep(copy);
   }
 
   /** Keeps the record that this process writes itself: it counts whatever the tags say. */
@@ -319,7 +340,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   @SuppressWarnings("ReferenceEquality") // An unchanged catalog is the same object.
   public synchronized Catalog apply(Catalog catalog) {
     long now = nanoTime.getAsLong();
-    if (catalog == ofTags && !isChanged && (resultEnd == null || now - resultEnd < 0)) {
+    if (reader != null) {
+      reader.run();
+    } else if (catalog == ofTags && !isChanged && (resultEnd == null || now - resultEnd < 0)) {
       return result;
     }
     awaited.keySet().removeIf(name -> catalog.node(name).isEmpty());
@@ -342,7 +365,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
       Copy copy = copies.get(node.name());
       if (copy != null && counts(copy, node, now)) {
         changed.add(merged(copy, node, now));
-      } else if (copy == null && isKept && isMissing(node)) {
+      } else if (copy == null && isKept() && isMissing(node)) {
         if (isLate(awaited.computeIfAbsent(node.name(), name -> now), now)) {
           result.node(node.name()).ifPresent(last -> changed.add(node.with(last.services())));
         }
@@ -366,7 +389,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     }
     return isLate(lateSince(copy, node), now)
         || (hasTag
-            && (isKept
+            && (isKept()
                 || copy.record.hash().equals(node.tags().get(Node.RECORD))
                 || copy.isRecent()));
   }
@@ -376,7 +399,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   private Node merged(Copy copy, Node node, long now) {
     // That of a running agent is newer than the tags, too, if these do not confirm it.
     boolean isNewer =
-        isKept
+        isKept()
             ? isNewer(copy, node, now)
             : !copy.record.hash().equals(node.tags().get(Node.RECORD));
     Node known = copy.to;

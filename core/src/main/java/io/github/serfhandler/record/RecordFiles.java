@@ -10,6 +10,7 @@ import io.github.serfhandler.files.WriteResult;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.Sha256;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -47,6 +48,9 @@ class RecordFiles {
   /** The hashes of the records in the files. */
   private final Map<String, String> written = new HashMap<>();
 
+  /** The files as they were when they were read. */
+  private final Map<Path, FileFingerprint> read = new HashMap<>();
+
   RecordFiles(FileStore store, Path confDir, System.Logger log) {
     this.store = store;
     this.folder = folder(confDir);
@@ -78,7 +82,7 @@ class RecordFiles {
     }
   }
 
-  /** Reads all copies. */
+  /** Reads all copies; the next time, those that have changed. */
   void read(NodeRecords into) {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*.json")) {
       for (Path file : files) {
@@ -93,6 +97,10 @@ class RecordFiles {
 
   private void read(Path file, NodeRecords into) {
     try {
+      FileFingerprint now = FileFingerprint.of(file);
+      if (now.equals(read.put(file, now))) {
+        return;
+      }
       Instant modified = Files.getLastModifiedTime(file).toInstant();
       Optional<byte[]> bytes = store.read(file, MAX_BYTES);
       if (bytes.isPresent()) {

@@ -267,6 +267,32 @@ class NodeRecordsTest {
     assertThat(read.services().get("shop/s200")).contains("xxxxxxxxxx");
   }
 
+  /** A rollout that did not would restart the last instance of a service. */
+  @Test
+  void aCommandThatGoesOnSeesWhatTheAgentSavesLater(@TempDir Path folder) {
+    FileStore store = new FileStore(Clock.systemUTC(), warning -> {});
+    RecordFiles files = new RecordFiles(store, folder, System.getLogger("test"));
+    NodeRecords command = NodeRecords.read(store, folder);
+    Catalog tags =
+        Catalog.of(
+            List.of(
+                new Member(
+                    "n1",
+                    InetAddress.getLoopbackAddress(),
+                    7946,
+                    Map.of("svc", "shop/web:80", Node.RECORD, "other"),
+                    MemberStatus.ALIVE)));
+    assertThat(command.apply(tags).nodes().get(0).services()).hasSize(1);
+    records.put(record);
+    files.write(records, Set.of("n1"));
+    assertThat(command.apply(tags).nodes().get(0).services()).hasSize(3);
+    records.put(record("shop/web:80", service(State.FAILS, true)));
+    files.write(records, Set.of("n1"));
+    assertThat(command.apply(tags).nodes().get(0).services())
+        .singleElement()
+        .matches(one -> one.down());
+  }
+
   /** A command trusts what an agent has written a moment ago. */
   @Test
   void aFileFromTheFutureIsNotNew(@TempDir Path folder) throws IOException {

@@ -250,6 +250,9 @@ class RollingConfigIT {
               assertThat(socket.servers("shop_web").values())
                   .filteredOn("maint"::equals)
                   .hasSize(3));
+      Waiting.until( // Commands know what the agent has saved, a moment after HAProxy.
+          "the same for commands",
+          () -> assertThat(Run.of(on(lb, "services")).err()).contains("shop/web: 1 of 4 in use"));
       Map<String, Integer> before = restarts(nodes);
       PackagedProgram last = publishInTurns(lb, "{\"limit\": 3}");
       assertThat(last.err())
