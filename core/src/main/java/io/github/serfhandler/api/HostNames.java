@@ -19,7 +19,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +56,6 @@ final class HostNames implements AutoCloseable {
   private final ExecutorService executor = WorkerThread.executor("api-names", MAX_LOOKUPS);
   private final Semaphore openPlaces = new Semaphore(MAX_LOOKUPS / 2);
   private final WorkerThread follower = new WorkerThread();
-  private final AtomicBoolean started = new AtomicBoolean();
 
   /** The last addresses that services may not have, by ID; used by the follower alone. */
   private final Map<String, InetAddress> refused = new HashMap<>();
@@ -126,7 +124,7 @@ final class HostNames implements AutoCloseable {
 
   /** Begins to follow the names of the services, if some have one. */
   void follow() {
-    if (!services.registrar().hostNames().isEmpty() && started.compareAndSet(false, true)) {
+    if (!services.registrar().hostNames().isEmpty()) {
       follower.start("host-names", this::look, LOG);
     }
   }

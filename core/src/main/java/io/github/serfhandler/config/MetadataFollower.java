@@ -31,7 +31,6 @@ public final class MetadataFollower implements Replica.Listener, AutoCloseable {
   private final System.Logger log;
   private final WorkerThread worker = new WorkerThread();
   private final List<Consumer<PublishedMetadata>> listeners = new CopyOnWriteArrayList<>();
-  private boolean started;
 
   /** Null until the files were read. */
   private volatile @Nullable PublishedMetadata latest;
@@ -85,10 +84,7 @@ public final class MetadataFollower implements Replica.Listener, AutoCloseable {
     if (known != null) {
       listener.accept(known);
     }
-    if (!started) {
-      started = true;
-      worker.start("service-metadata", this::refresh, log);
-    }
+    worker.start("service-metadata", this::refresh, log);
   }
 
   /** Removes a listener. */

@@ -195,7 +195,6 @@ public final class AgentConnection implements AutoCloseable {
     private final Duration answerDelay;
     private final WorkerThread reading = new WorkerThread();
     private final WorkerThread delivering = new WorkerThread();
-    private boolean started;
     private volatile boolean keeping;
     private String lastReason = "";
 
@@ -212,11 +211,8 @@ public final class AgentConnection implements AutoCloseable {
 
     /** Starts the threads; without effect after the first call. */
     void start() {
-      if (!started) {
-        reading.start("handler-events", () -> reading.interruptibly(this::read), log);
-        delivering.start("handler-delivery", () -> delivering.interruptibly(this::deliver), log);
-        started = true;
-      }
+      reading.start("handler-events", () -> reading.interruptibly(this::read), log);
+      delivering.start("handler-delivery", () -> delivering.interruptibly(this::deliver), log);
     }
 
     /** Sets whether user events and queries are for the next handlers from now on. */

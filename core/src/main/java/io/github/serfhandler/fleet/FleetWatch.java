@@ -97,9 +97,6 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   @GuardedBy("this")
   private KnownNodes known = KnownNodes.NONE;
 
-  @GuardedBy("this")
-  private boolean started;
-
   /** Whether a question has shown where serf-handler runs. Before, the file would be wrong. */
   private volatile boolean hasAnswers;
 
@@ -248,8 +245,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     synchronized (this) {
       snapshot = result.snapshot();
       known = known.next(snapshot.self(), snapshot.catalog(), isOtherAgent, clock.millis());
-      if (!started) {
-        started = true;
+      if (!worker.isStarted()) {
         due =
             nanoTime.getAsLong()
                 + ThreadLocalRandom.current().nextLong(START_NANOS * (members() + 1));
@@ -299,7 +295,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
       lookedAt = now;
       watchedAt = isUrgent ? Long.valueOf(now) : watchedAt;
       long wait = isUrgent ? Math.max(0, askedAt + PAUSE_NANOS - now) : waitForProgram(now);
-      if (started && (due == null || isUrgent || (hasAnswers && wait < due - now))) {
+      if (worker.isStarted() && (due == null || isUrgent || (hasAnswers && wait < due - now))) {
         due = now + wait;
       }
       worker.signal();

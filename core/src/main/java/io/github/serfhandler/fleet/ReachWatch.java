@@ -51,7 +51,6 @@ public final class ReachWatch implements AutoCloseable {
   private volatile Supplier<List<Unreached>> balancers = List::of;
   private volatile Snapshot latest = Snapshot.of(View.EMPTY);
   private volatile List<ServiceUse> uses = List.of();
-  private volatile boolean started;
 
   @GuardedBy("this")
   private final OwnReach reach = new OwnReach(new Random());
@@ -105,17 +104,10 @@ public final class ReachWatch implements AutoCloseable {
   }
 
   private void wake() {
-    if (!started && services.isPossible()) {
-      start();
-    }
-    worker.signal();
-  }
-
-  private synchronized void start() {
-    if (!started) {
-      started = true;
+    if (!worker.isStarted() && services.isPossible()) {
       worker.start("reach", this::step, log);
     }
+    worker.signal();
   }
 
   @GuardedBy("this")

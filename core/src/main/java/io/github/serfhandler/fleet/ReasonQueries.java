@@ -85,9 +85,6 @@ public final class ReasonQueries implements AutoCloseable {
   private final WorkerThread worker = new WorkerThread();
 
   @GuardedBy("this")
-  private boolean started;
-
-  @GuardedBy("this")
   private Catalog catalog = Catalog.EMPTY;
 
   @GuardedBy("this")
@@ -155,12 +152,8 @@ public final class ReasonQueries implements AutoCloseable {
       return;
     }
     due = nanoTime.getAsLong() + (isUrgent ? 0 : randomDelay(catalog.nodes().size()));
-    if (started) {
-      worker.signal();
-    } else {
-      started = true;
-      worker.start("down-reasons", this::ask, log);
-    }
+    worker.start("down-reasons", this::ask, log);
+    worker.signal();
   }
 
   @GuardedBy("this")

@@ -62,9 +62,6 @@ final class SerfOnlyWatch implements AutoCloseable {
   @GuardedBy("this")
   private boolean hasLooked;
 
-  @GuardedBy("this")
-  private boolean started;
-
   /** The members without a sign at the last look. */
   @GuardedBy("this")
   private Set<String> seen = Set.of();
@@ -96,12 +93,7 @@ final class SerfOnlyWatch implements AutoCloseable {
    */
   void look() {
     if (plan()) {
-      synchronized (this) {
-        if (!started) {
-          started = true;
-          worker.start("serf-only", this::step, log);
-        }
-      }
+      worker.start("serf-only", this::step, log);
       worker.signal();
     }
   }

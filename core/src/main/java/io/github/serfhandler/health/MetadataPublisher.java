@@ -90,7 +90,6 @@ public final class MetadataPublisher implements FollowListener, AutoCloseable {
   private final WorkerThread worker = new WorkerThread();
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
   private volatile @Nullable PublishedMetadata known;
-  private boolean started;
 
   /** Why the tags and metadata of services are not published. */
   private volatile SortedMap<Service, String> unpublished = new TreeMap<>();
@@ -230,8 +229,7 @@ public final class MetadataPublisher implements FollowListener, AutoCloseable {
     PublishedMetadata published = known;
     boolean isNeeded =
         !services.services().isEmpty() || (published != null && !published.isEmpty());
-    if (!started && isNeeded) {
-      started = true;
+    if (isNeeded && !worker.isStarted()) {
       worker.start("metadata-publisher", () -> publish(System.nanoTime()), log);
     } else if (isNew) {
       worker.signal();

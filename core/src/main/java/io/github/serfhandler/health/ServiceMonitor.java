@@ -28,7 +28,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,8 +88,6 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
 
   /** The checks that run. */
   private final Set<CheckTracker> running = ConcurrentHashMap.newKeySet();
-
-  private final AtomicBoolean started = new AtomicBoolean();
 
   private volatile boolean agentAnswers;
 
@@ -155,13 +152,11 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
 
   /** Starts the threads if there is something to do, and wakes them. */
   private void changed() {
-    if (present == null || (!started.get() && services.isIdle())) {
+    if (present == null || (!announcer.isStarted() && services.isIdle())) {
       return;
     }
-    if (started.compareAndSet(false, true)) {
-      checker.start("checks", this::check, LOG);
-      announcer.start("service-tags", () -> announce(System.nanoTime()), LOG);
-    }
+    checker.start("checks", this::check, LOG);
+    announcer.start("service-tags", () -> announce(System.nanoTime()), LOG);
     runner.wakeup();
     announcer.signal();
   }

@@ -170,7 +170,6 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
   private volatile Catalog catalog = Catalog.EMPTY;
   private volatile String self = "";
   private volatile Runnable source = () -> {};
-  private boolean started;
 
   /** Since when alive nodes could have asked for the record of this one, and have not. */
   private final Map<String, Long> unread = new ConcurrentHashMap<>();
@@ -311,10 +310,7 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
   @Override
   public void read(Snapshot snapshot) {
     see(snapshot.self(), snapshot.catalog());
-    if (!started) {
-      started = true;
-      worker.start("records", this::work, LOG);
-    }
+    worker.start("records", this::work, LOG);
   }
 
   /** Takes the present members, and finds out whose records are missing. */

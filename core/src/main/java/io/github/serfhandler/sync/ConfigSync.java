@@ -104,8 +104,6 @@ public final class ConfigSync
   /** {@link Convergence#outOfSync}, some seconds old. */
   private volatile Map<String, Boolean> outOfSync = Map.of();
 
-  private boolean started;
-
   // Used by the thread that follows the agent.
   private final PartitionHealDetector healing = new PartitionHealDetector();
 
@@ -195,10 +193,7 @@ public final class ConfigSync
           result.agentName(),
           server == null ? "" : Integer.toString(server.address().getPort()));
     }
-    if (!started) {
-      started = true;
-      worker.start("config-sync", this::step, log);
-    }
+    worker.start("config-sync", this::step, log);
     enqueue(() -> follow(result.snapshot(), local, nodes, healed));
   }
 
@@ -630,7 +625,7 @@ public final class ConfigSync
     }
     worker.signal();
     try {
-      boolean unused = !started || ended.await(END.toMillis(), TimeUnit.MILLISECONDS);
+      boolean unused = !worker.isStarted() || ended.await(END.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

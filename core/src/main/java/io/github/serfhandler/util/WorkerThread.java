@@ -88,12 +88,19 @@ public final class WorkerThread implements AutoCloseable {
   }
 
   /**
-   * Starts the thread, which runs the task at once.
+   * Starts the thread, which runs the task at once. Without effect once that has succeeded.
    *
    * @param log receives unexpected exceptions, after which the task runs again
    */
   public synchronized void start(String name, Task task, System.Logger log) {
-    thread = startDaemon(name, () -> work(task, log));
+    if (thread == null) {
+      thread = startDaemon(name, () -> work(task, log));
+    }
+  }
+
+  /** Returns whether {@link #start} has succeeded, even if the thread has ended since. */
+  public synchronized boolean isStarted() {
+    return thread != null;
   }
 
   static Thread startDaemon(String name, Runnable work) {

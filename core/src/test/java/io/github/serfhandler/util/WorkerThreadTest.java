@@ -35,6 +35,26 @@ class WorkerThreadTest {
   }
 
   @Test
+  void startsOnlyOneThread() throws InterruptedException {
+    Semaphore runs = new Semaphore(0);
+    WorkerThread worker = new WorkerThread();
+    assertThat(worker.isStarted()).isFalse();
+    for (int permits : new int[] {1, 10}) {
+      worker.start(
+          "worker",
+          () -> {
+            runs.release(permits);
+            return WorkerThread.NEVER;
+          },
+          LOG);
+    }
+    worker.close();
+    worker.join(Duration.ofSeconds(60));
+    assertThat(runs.availablePermits()).isEqualTo(1);
+    assertThat(worker.isStarted()).isTrue();
+  }
+
+  @Test
   void interruptsOnlyInterruptibleWork() throws InterruptedException {
     CountDownLatch writing = new CountDownLatch(1);
     CountDownLatch closed = new CountDownLatch(1);

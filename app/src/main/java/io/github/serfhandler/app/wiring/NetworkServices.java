@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.wiring;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -49,9 +48,6 @@ public final class NetworkServices implements FollowListener, Replica.Listener, 
   private final FleetWatch fleet;
   private final WorkerThread worker = new WorkerThread();
 
-  @GuardedBy("this")
-  private boolean started;
-
   private volatile Settings settings = Settings.defaults();
   private volatile @Nullable Snapshot latest;
   private volatile @Nullable LocalPublisher publisher;
@@ -97,10 +93,9 @@ public final class NetworkServices implements FollowListener, Replica.Listener, 
   /** Opens and closes ports as the settings say, soon and on another thread. */
   public synchronized void apply(Settings next) {
     settings = next;
-    if (started) {
+    if (worker.isStarted()) {
       worker.signal();
     } else if (ports.stream().anyMatch(port -> port.place(next) != null)) {
-      started = true;
       worker.start("network-services", this::update, LOG);
     }
   }
