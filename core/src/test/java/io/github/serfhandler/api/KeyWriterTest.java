@@ -49,6 +49,10 @@ class KeyWriterTest {
 
   @BeforeEach
   void start() throws Exception {
+    start(/* showsKeys= */ true);
+  }
+
+  private void start(boolean showsKeys) throws Exception {
     RecordingLog log = new RecordingLog();
     FileStore files = new FileStore(Clock.systemUTC(), log::add);
     ConfigStore store = new ConfigStore(folder, files, Clock.systemUTC(), 3, log::add);
@@ -61,7 +65,7 @@ class KeyWriterTest {
                     ? Optional.of("port is not allowed")
                     : Optional.empty());
     replica.keep("shop");
-    keys = new KeyValues(new ConfigIndex(store, Clock.systemUTC()), true, Runnable::run, log);
+    keys = new KeyValues(new ConfigIndex(store, Clock.systemUTC()), showsKeys, Runnable::run, log);
     keys.products(Set.of("shop"), List.of("shop"), Set.of());
     keys.cluster(Set.of("shop", "blog"), "shop");
     keys.publisher(() -> new LocalPublisher(replica, new Nobody(), UnaryOperator.identity()));
@@ -71,7 +75,8 @@ class KeyWriterTest {
     CountDownLatch isRead = new CountDownLatch(1);
     keys.listener((index, refreshed) -> isRead.countDown());
     server.start();
-    assertThat(isRead.await(60, SECONDS)).isTrue(); // Before, questions for a key get 500.
+    assertThat(!showsKeys || isRead.await(60, SECONDS))
+        .isTrue(); // Before, questions for a key get 500.
   }
 
   /** The other nodes. */
@@ -112,6 +117,16 @@ class KeyWriterTest {
   private long modifyIndex(String path) throws IOException, InterruptedException {
     String pairs = send("GET", path, "").body();
     return JsonValue.parse(pairs).asArray().elements().get(0).required("ModifyIndex").asLong();
+  }
+
+  @Test
+  void changesNoKeyWhileKeysAreNotShown() throws Exception {
+    assertThat(put("shop/db", "{'a': 1}")).isEqualTo("true");
+    stop();
+    start(/* showsKeys= */ false);
+    assertThat(put("shop/db", "{'a': 2}")).startsWith("403 ").contains("set api.kv: on");
+    assertThat(send("DELETE", "shop/db", "").statusCode()).isEqualTo(403);
+    assertThat(folder.resolve("shop/db.json")).content().contains("\"a\": 1");
   }
 
   @Test

@@ -326,10 +326,13 @@ class FakeStreamIT {
     awaitLog(WARNING, "no user events and queries meanwhile");
     agent.members(SELF, FakeMember.named("other"));
     assertThat(web.next()).isEqualTo("join other");
+    Awaitility.await()
+        .until(fixture::problems, List.of("no user events and queries arrive")::equals);
     agent.reset("stream");
     awaitLog(WARNING, "the event stream was interrupted");
     user(1, "note", "again");
     assertThat(web.next()).isEqualTo("note again");
+    assertThat(fixture.problems()).isEmpty();
   }
 
   @Test

@@ -15,6 +15,7 @@ import io.github.serfhandler.events.AgentHandlers.HandlerLimits;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.handler.SerfHandlerProxy;
+import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.render.JsonRenderer;
 import io.github.serfhandler.testing.RecordingLog;
 import java.net.InetSocketAddress;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** The parts of the command {@code agent}, in the test's process. Thread-safe. */
 final class ResidentFixture implements AutoCloseable {
@@ -44,6 +46,7 @@ final class ResidentFixture implements AutoCloseable {
   private final SerfHandlerProxy proxy;
   private CountDownLatch stop;
   private Thread thread;
+  private volatile Supplier<List<Problem>> problems = List::of;
 
   /** Starts to follow the agent. */
   ResidentFixture(
@@ -67,6 +70,7 @@ final class ResidentFixture implements AutoCloseable {
     FileStore store = new FileStore(clock, warning -> {});
     AgentHandlers handlers =
         new AgentHandlers(connection, proxy, settings, replica(conf), conf, store, log);
+    problems = handlers::problems;
     Discovery discovery =
         new Discovery(
             conf,
@@ -88,6 +92,11 @@ final class ResidentFixture implements AutoCloseable {
     Thread started = new Thread(() -> follow(follower, handlers, until), "rig");
     started.start();
     return started;
+  }
+
+  /** Returns what the handlers report as wrong. */
+  List<String> problems() {
+    return problems.get().stream().map(Problem::text).toList();
   }
 
   /** Replaces the handlers as SIGHUP does and keeps the connection. */

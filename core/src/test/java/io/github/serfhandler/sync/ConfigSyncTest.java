@@ -242,6 +242,24 @@ class ConfigSyncTest {
   }
 
   @Test
+  void reportsAVersionThatIsTooLongForGossipWithoutThePeerPort() throws Exception {
+    Update large = PeerNode.update("large", 1, 5_000);
+    assertThat(replica.store().applyAll(List.of(large), "test")).hasSize(1);
+    await()
+        .untilAsserted(
+            () -> {
+              sync.send(large.key());
+              now.addAndGet(Duration.ofSeconds(4).toNanos());
+              assertThat(log.visibleLines())
+                  .filteredOn(line -> line.contains("cannot send a version to a node without it"))
+                  .singleElement()
+                  .asString()
+                  .contains("shop/large", "peer.listen");
+              assertThat(sync.problems()).asString().contains("shop/large", "peer.listen");
+            });
+  }
+
+  @Test
   void continuesAfterAMessageThatFails() throws Exception {
     Update bad = PeerNode.update("bad", 1, 1);
     Update good = PeerNode.update("good", 1, 1);
