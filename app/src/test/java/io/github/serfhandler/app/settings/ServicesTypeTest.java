@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.health.CheckOptions;
+import io.github.serfhandler.health.CheckKind;
 import io.github.serfhandler.health.CheckSpec;
 import io.github.serfhandler.health.LocalService;
 import java.io.IOException;
@@ -141,7 +142,8 @@ class ServicesTypeTest {
                 "b.json",
                 """
                 {"checks": [{"name": "page", "service_id": "web1", "http": "http://127.0.0.1/",
-                  "interval": "5s", "timeout": "1s"}], "service": {"Name": "db"}}
+                  "interval": "5s", "timeout": "1s"}],
+                 "service": {"Name": "db", "check": {"alias_service": "web1"}}}
                 """,
                 "notes.txt",
                 "service {"));
@@ -151,6 +153,8 @@ class ServicesTypeTest {
     assertThat(web.id()).isEqualTo("web1");
     assertThat(web.checks()).extracting(CheckSpec::id).containsExactly("service:web1", "page");
     assertThat(web.checks().get(0).target()).containsExactly("/usr/bin/ok", "-v");
+    assertThat(services.get(2).checks().get(0).kind()).isEqualTo(CheckKind.ALIAS);
+    assertThat(services.get(2).checks().get(0).target()).containsExactly("web1");
     assertThat(services.get(3).checks().get(0).target())
         .containsExactly("/bin/sh", "-c", "df | grep x");
   }
