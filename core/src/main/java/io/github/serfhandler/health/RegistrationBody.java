@@ -371,9 +371,11 @@ public final class RegistrationBody {
         : List.of("/bin/sh", "-c", script);
   }
 
-  private CheckOptions options() {
+  private static SortedMap<String, List<String>> header(JsonValue object) {
     SortedMap<String, List<String>> header = new TreeMap<>();
-    object("Header")
+    object
+        .asObject()
+        .members()
         .forEach(
             (name, value) ->
                 header.put(
@@ -381,6 +383,12 @@ public final class RegistrationBody {
                     value instanceof JsonArray values
                         ? values.elements().stream().map(JsonValue::asText).toList()
                         : List.of(value.asText())));
+    return header;
+  }
+
+  private CheckOptions options() {
+    SortedMap<String, List<String>> header =
+        get("Header", RegistrationBody::header, new TreeMap<>());
     String method = text("Method").toUpperCase(Locale.ROOT);
     LocalService.requireText("TLSServerName", text("TLSServerName"), 0);
     JsonObject.Builder unused = JsonObject.builder();

@@ -210,7 +210,9 @@ public final class ServiceDefinitions {
     }
     List<String> unknown = unknown(registration, SERVICE_KEYS);
     for (JsonValue check : checksOf(registration)) {
-      unknown.addAll(unknown(check.asObject(), CHECK_KEYS));
+      if (check instanceof JsonObject object) { // An empty value of any type means no check.
+        unknown.addAll(unknown(object, CHECK_KEYS));
+      }
     }
     return unknown;
   }

@@ -39,10 +39,12 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -364,6 +366,54 @@ class RegistrationApiTest {
             "WARNING the registration of \"web\" has unknown members, which have no effect: Prot",
             "WARNING the registration of \"web\" has unknown members, which have no effect: Notse",
             "WARNING the registration of \"db\" has unknown members, which have no effect: Prot");
+  }
+
+  /** PHP and Lua write an empty object as a list, templates leave an empty text. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "''",
+        "'x'",
+        "0",
+        "-1.5",
+        "1e99",
+        "false",
+        "[]",
+        "[[]]",
+        "['']",
+        "[null]",
+        "{}",
+        "{'a':[1]}"
+      })
+  void takesOrRefusesAValueOfAnyTypeInAnyMember(String value) throws Exception {
+    String ofService =
+        "ID Name Address Port Tags Meta Check Checks Weights TaggedAddresses Locality SocketPath"
+            + " EnableTagOverride Connect Unknown";
+    String ofCheck =
+        "CheckID Name ServiceID TTL HTTP Interval Timeout Status Notes Header Body Method Args"
+            + " AliasService FailuresBeforeCritical DeregisterCriticalServiceAfter Output";
+    List<String> bodies = new ArrayList<>();
+    for (String name : ofService.split(" ")) {
+      bodies.add("{'name':'web','%s':%s}".formatted(name, value));
+    }
+    for (String name : ofCheck.split(" ")) {
+      String check = "{'name':'c','ttl':'1m','status':'passing','%s':%s}".formatted(name, value);
+      bodies.add("{'name':'web','Check':%s}".formatted(check));
+      put("check/register", "{'Name':'known','TTL':'1m'}");
+      for (String path : List.of("check/register", "check/update/known")) {
+        HttpResponse<String> answer = send("PUT", "/v1/agent/" + path, check);
+        assertThat(answer.statusCode()).as("%s %s", check, answer.body()).isLessThan(500);
+      }
+    }
+    for (String body : bodies) {
+      HttpResponse<String> answer = send("PUT", "/v1/agent/service/register", body);
+      assertThat(answer.statusCode()).as("%s %s", body, answer.body()).isLessThan(500);
+      Set<String> ids = get("services").asObject().members().keySet();
+      assertThat(ids).as(body).hasSize(answer.statusCode() == 200 ? 1 : 0);
+      for (String id : ids) {
+        put("service/deregister/" + id, "");
+      }
+    }
   }
 
   /** Ansible and Nomad register again what does not come back as it was sent. */
