@@ -3,8 +3,8 @@ package io.github.serfhandler.app.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.github.serfhandler.health.CheckOptions;
 import io.github.serfhandler.health.CheckKind;
+import io.github.serfhandler.health.CheckOptions;
 import io.github.serfhandler.health.CheckSpec;
 import io.github.serfhandler.health.LocalService;
 import java.io.IOException;
