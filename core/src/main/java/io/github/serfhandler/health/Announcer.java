@@ -137,10 +137,32 @@ final class Announcer {
    * process, or a new registration of the same service, changes no tag.
    */
   void adopt(Registration one) {
+    adopt(one, Map.of());
+  }
+
+  /**
+   * The same for all services at the start of this process.
+   *
+   * @param last see {@link ServiceFiles#results}
+   */
+  void adoptAll(Map<String, Map<String, CheckResult>> last) {
+    for (Registration node : registrations.nodes()) {
+      registrations.checks.restore(node, last.getOrDefault(LocalService.NODE, Map.of()));
+    }
+    registrations.all().forEach(one -> adopt(one, last.getOrDefault(one.id(), Map.of())));
+  }
+
+  private void adopt(Registration one, Map<String, CheckResult> last) {
     ServiceRegistration found =
         one.service.isNode() || one.isUnresolved() ? null : tags.find(one).orElse(null);
     if (found != null) {
       boolean hasFailed = found.down() && drains.of(found).isEmpty() && drains.of(one).isEmpty();
+      // Results that do not explain a failure may be old, as on a full disk.
+      if (!hasFailed
+          || last.values().stream().anyMatch(result -> result.status() == HealthStatus.CRITICAL)
+          || report().nodeFailure(one.owner()).isPresent()) {
+        registrations.checks.restore(one, last);
+      }
       registrations.checks.adopt(
           one,
           hasFailed

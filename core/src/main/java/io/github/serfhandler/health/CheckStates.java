@@ -163,6 +163,23 @@ final class CheckStates {
     }
   }
 
+  /**
+   * Gives checks the results of an earlier process where the tags do not say enough: those with a
+   * ttl, whose next report may be hours away, and those of the node.
+   *
+   * @param last by the ID of the check
+   */
+  void restore(Registration service, Map<String, CheckResult> last) {
+    for (CheckTracker check : service.checks.all()) {
+      CheckResult result = last.get(check.spec.id());
+      if (result != null
+          && (check.isReport() || service.isNode)
+          && check.status() == HealthStatus.PENDING) {
+        check.adopt(result, since(check.spec.id(), result.status()), nanoTime.getAsLong());
+      }
+    }
+  }
+
   /** Returns the checks that do not pass now. */
   Set<String> failing() {
     Set<String> failing = new HashSet<>();

@@ -73,9 +73,12 @@ public final class LocalServices {
   @GuardedBy("this")
   private @Nullable Path directory;
 
-  /** Whether the first tags are from before a start of the machine, and of all its services. */
+  /**
+   * What an earlier process knew of the checks, until the first tags come. Null if those are from
+   * before a start of the machine, and of all its services.
+   */
   @GuardedBy("this")
-  private boolean hasRebooted;
+  private @Nullable Map<String, Map<String, CheckResult>> lastResults = Map.of();
 
   /** Tells the other nodes of all services; null where only the tags do. */
   private volatile @Nullable RecordExchange records;
@@ -123,7 +126,10 @@ public final class LocalServices {
     directory = confDir;
     if (old == null) {
       registrations.checks.setEarlier(ServiceFiles.times(store, confDir));
-      hasRebooted = ServiceFiles.areOfEarlierBoot(store, confDir);
+      lastResults =
+          ServiceFiles.areOfEarlierBoot(store, confDir)
+              ? null
+              : ServiceFiles.results(store, confDir);
     }
     registrations.open(store, confDir);
     drains.open(store, confDir);
@@ -351,8 +357,9 @@ public final class LocalServices {
       registrar.verify();
     }
     drains.moveConfigured(tags.own().services());
-    if (isFirst && !hasRebooted) {
-      registrations.all().forEach(announcer::adopt);
+    if (isFirst && lastResults != null) {
+      announcer.adoptAll(lastResults);
+      lastResults = Map.of();
     }
   }
 

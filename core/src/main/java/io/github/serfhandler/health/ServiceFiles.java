@@ -13,13 +13,14 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The status file of the services: what {@code checks} prints, and since when each one has its
- * state, for the next process. Stateless.
+ * The status file of the services: what {@code checks} prints, and for the next process the state
+ * of each one and since when it has it. Stateless.
  */
 final class ServiceFiles {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -41,6 +42,35 @@ final class ServiceFiles {
               }
               return times;
             });
+  }
+
+  /**
+   * Returns the last results of checks, by the ID of their service and their own. Those of the node
+   * are at {@link LocalService#NODE}.
+   */
+  static Map<String, Map<String, CheckResult>> results(FileStore store, Path confDir) {
+    return new OwnFile(store, confDir, ServiceMonitor.STATUS_FILE, LOG)
+        .read(Map.of(), ServiceFiles::results);
+  }
+
+  private static Map<String, Map<String, CheckResult>> results(JsonValue file) {
+    Map<String, Map<String, CheckResult>> results = new HashMap<>();
+    for (JsonValue service : file.required("services").asArray()) {
+      String id = service.required("id").asText();
+      for (JsonValue check : service.required("checks").asArray()) {
+        HealthStatus status =
+            HealthStatus.valueOf(check.required("status").asText().toUpperCase(Locale.ROOT));
+        if (status != HealthStatus.PENDING) {
+          results
+              .computeIfAbsent(
+                  LocalService.isNode(id) ? LocalService.NODE : id, first -> new HashMap<>())
+              .put(
+                  check.required("id").asText(),
+                  CheckResult.of(status, check.required("output").asText()));
+        }
+      }
+    }
+    return results;
   }
 
   /** Returns whether the machine has started again since the file was written. */

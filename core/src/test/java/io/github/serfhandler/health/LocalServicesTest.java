@@ -1004,6 +1004,92 @@ class LocalServicesTest {
     assertThat(second.services()).extracting(ServiceState::since).isEqualTo(times);
   }
 
+  /** Saves what a process knows, and returns the next one, which has read these tags. */
+  private LocalServices restarted(LocalServices first, ServiceTags tags, Path folder)
+      throws IOException {
+    Files.writeString(
+        folder.resolve(".serf-handler/checks.json"), first.status(/* hasValues= */ false));
+    LocalServices second = open(folder);
+    second.adopt(tags);
+    return second;
+  }
+
+  private static List<String> results(LocalServices node) {
+    return node.checks().stream()
+        .map(check -> check.check().id() + " " + check.status() + " " + check.output())
+        .toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PASSING, WARNING", "CRITICAL, PASSING", "WARNING, CRITICAL"})
+  void keepsWhatWasReportedForEachCheckAcrossARestart(
+      HealthStatus one, HealthStatus other, @TempDir Path folder) throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO), ttl("b", TTL, Duration.ZERO)));
+    assertThat(first.registrar().report("a", one, "first")).isTrue();
+    assertThat(first.registrar().report("b", other, "second")).isTrue();
+    ServiceTags announced = first.next(EMPTY);
+    LocalServices second = restarted(first, announced, folder);
+    assertThat(results(second)).containsExactly("a " + one + " first", "b " + other + " second");
+    assertThat(second.next(announced)).isEqualTo(announced);
+  }
+
+  @Test
+  void aFailureInMaintenanceCountsAfterARestart(@TempDir Path folder) throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)));
+    assertThat(first.registrar().report("a", PASSING, "")).isTrue();
+    ServiceTags working = first.next(EMPTY);
+    first.drainer().drain("shop/web");
+    assertThat(first.registrar().report("a", CRITICAL, "no database")).isTrue();
+    ServiceTags drained = first.next(working);
+    LocalServices second = restarted(first, drained, folder);
+    second.drainer().undrain("shop/web");
+    assertThat(second.next(drained).inUse()).isEmpty();
+    assertThat(second.services().get(0).reason()).isEqualTo("no database");
+  }
+
+  @Test
+  void aFailureOfTheNodeCountsAfterARestart(@TempDir Path folder) throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80));
+    first.registrar().register(web(81, ttl("a", TTL, Duration.ZERO)));
+    first.registrar().addCheck("", ttl("disk", TTL, Duration.ZERO), Owner.TRUSTED);
+    assertThat(first.registrar().report("a", PASSING, "")).isTrue();
+    ServiceTags working = first.next(EMPTY);
+    assertThat(first.registrar().report("disk", CRITICAL, "full")).isTrue();
+    ServiceTags failed = first.next(working);
+    LocalServices second = restarted(first, failed, folder);
+    assertThat(second.next(failed).inUse()).isEmpty();
+    assertThat(second.registrar().report("disk", PASSING, "")).isTrue();
+    assertThat(second.next(failed).inUse()).hasSize(2);
+  }
+
+  @Test
+  void aFailedCheckOfTheNodeCountsUntilItHasRunAgain(@TempDir Path folder) throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80));
+    ServiceTags working = first.next(EMPTY);
+    first.registrar().addCheck("", http(1), Owner.TRUSTED);
+    finish(first, CRITICAL);
+    ServiceTags failed = first.next(working);
+    assertThat(failed.inUse()).isEmpty();
+    assertThat(restarted(first, failed, folder).next(failed).inUse()).isEmpty();
+  }
+
+  /** The disk was full, or the process was killed before it wrote. */
+  @Test
+  void anOldSuccessInTheFileBringsNoFailedServiceBack(@TempDir Path folder) throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)));
+    assertThat(first.registrar().report("a", PASSING, "")).isTrue();
+    ServiceTags working = first.next(EMPTY);
+    assertThat(first.registrar().report("a", CRITICAL, "")).isTrue();
+    ServiceTags failed = first.next(working);
+    assertThat(first.registrar().report("a", PASSING, "")).isTrue();
+    assertThat(restarted(first, failed, folder).next(failed).inUse()).isEmpty();
+  }
+
   /** Serf may have kept the tags, but nobody knows whether the service has started again. */
   @Test
   void awaitsTheFirstResultAfterAStartOfTheMachine(@TempDir Path folder) throws Exception {
