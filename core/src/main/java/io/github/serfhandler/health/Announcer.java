@@ -137,32 +137,26 @@ final class Announcer {
    * process, or a new registration of the same service, changes no tag.
    */
   void adopt(Registration one) {
-    adopt(one, Map.of());
+    adopt(one, LastStates.NONE);
   }
 
-  /**
-   * The same for all services at the start of this process.
-   *
-   * @param last see {@link ServiceFiles#results}
-   */
-  void adoptAll(Map<String, Map<String, CheckResult>> last) {
-    for (Registration node : registrations.nodes()) {
-      registrations.checks.restore(node, last.getOrDefault(LocalService.NODE, Map.of()));
-    }
-    registrations.all().forEach(one -> adopt(one, last.getOrDefault(one.id(), Map.of())));
+  /** The same for the node and all its services, at the start of this process. */
+  void adoptAll(LastStates last) {
+    registrations
+        .nodes()
+        .forEach(node -> registrations.checks.restore(node, last, /* isAnnounced= */ true));
+    registrations.all().forEach(one -> adopt(one, last));
   }
 
-  private void adopt(Registration one, Map<String, CheckResult> last) {
+  private void adopt(Registration one, LastStates last) {
     ServiceRegistration found =
         one.service.isNode() || one.isUnresolved() ? null : tags.find(one).orElse(null);
+    boolean hasFailed =
+        found != null && found.down() && drains.of(found).isEmpty() && drains.of(one).isEmpty();
+    if (!hasFailed || last.hasFailure(one.id())) { // Else the file may be old, as on a full disk.
+      registrations.checks.restore(one, last, /* isAnnounced= */ found != null);
+    }
     if (found != null) {
-      boolean hasFailed = found.down() && drains.of(found).isEmpty() && drains.of(one).isEmpty();
-      // Results that do not explain a failure may be old, as on a full disk.
-      if (!hasFailed
-          || last.values().stream().anyMatch(result -> result.status() == HealthStatus.CRITICAL)
-          || report().nodeFailure(one.owner()).isPresent()) {
-        registrations.checks.restore(one, last);
-      }
       registrations.checks.adopt(
           one,
           hasFailed

@@ -61,7 +61,7 @@ final class CheckStates {
     return services.checked().stream().flatMap(one -> one.checks.all().stream());
   }
 
-  /** Takes the times that an earlier process has left, by {@link ServiceFiles#key}. */
+  /** Takes the times that an earlier process has left, by {@link LastStates#key}. */
   void setEarlier(Map<String, Instant> times) {
     earlier = new HashMap<>(times);
   }
@@ -73,7 +73,7 @@ final class CheckStates {
 
   /** Returns since when a service or check has a status that it gets now. */
   private Instant since(String id, HealthStatus status) {
-    Instant time = earlier.remove(ServiceFiles.key(id, status.word()));
+    Instant time = earlier.remove(LastStates.key(id, status.word()));
     return time == null ? clock.instant() : time;
   }
 
@@ -164,18 +164,26 @@ final class CheckStates {
   }
 
   /**
-   * Gives checks the results of an earlier process where the tags do not say enough: those with a
-   * ttl, whose next report may be hours away, and those of the node.
+   * Gives checks without a result those of an earlier process: the tags say neither which check has
+   * failed, nor whether a drained service works.
    *
-   * @param last by the ID of the check
+   * @param isAnnounced whether other nodes still have the service as that process left it. If not,
+   *     only reports count, as the next one may be hours away, and a success only within its ttl
    */
-  void restore(Registration service, Map<String, CheckResult> last) {
+  void restore(Registration service, LastStates last, boolean isAnnounced) {
+    long now = nanoTime.getAsLong();
+    Duration away = Duration.between(last.stopped(), clock.instant());
     for (CheckTracker check : service.checks.all()) {
-      CheckResult result = last.get(check.spec.id());
-      if (result != null
-          && (check.isReport() || service.isNode)
-          && check.status() == HealthStatus.PENDING) {
-        check.adopt(result, since(check.spec.id(), result.status()), nanoTime.getAsLong());
+      CheckResult result = last.of(service.id()).get(check.spec.id());
+      if (result == null || check.status() != HealthStatus.PENDING) {
+        continue;
+      }
+      boolean fails = result.status() == HealthStatus.CRITICAL;
+      if (isAnnounced || (check.isReport() && (fails || away.compareTo(check.spec.period()) < 0))) {
+        check.adopt(result, since(check.spec.id(), result.status()), now);
+        if (service.isNode && fails) { // It keeps all services out, and may have been corrected.
+          check.doubt(now);
+        }
       }
     }
   }

@@ -73,6 +73,9 @@ final class CheckTracker {
 
   private long changed;
 
+  /** Whether its status counts only until the end of its next run. */
+  private boolean isDoubted;
+
   private Phase phase;
 
   private final Backoff pauses;
@@ -104,6 +107,12 @@ final class CheckTracker {
       pauses.reset();
       due = now;
     }
+  }
+
+  /** Lets it begin anew with the end of its next run, even if that has no result. */
+  void doubt(long now) {
+    isDoubted = spec.runs();
+    restart(now);
   }
 
   /** Returns whether the service has not worked since its start. One that is told does not know. */
@@ -189,8 +198,12 @@ final class CheckTracker {
 
   /** Takes a result. */
   void record(CheckResult result, Instant time, long now) {
+    boolean wasDoubted = isDoubted;
+    isDoubted = false;
     problem = result.problem();
     if (!problem.isEmpty()) {
+      status = wasDoubted ? HealthStatus.PENDING : status;
+      output = wasDoubted ? "" : output;
       return;
     }
     boolean fails = result.status() == HealthStatus.CRITICAL;

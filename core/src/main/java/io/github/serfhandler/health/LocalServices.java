@@ -53,6 +53,7 @@ public final class LocalServices {
 
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
+  private final Clock clock;
   private final LongSupplier nanoTime;
   private final Registrar registrar;
   private final Drainer drainer;
@@ -73,12 +74,9 @@ public final class LocalServices {
   @GuardedBy("this")
   private @Nullable Path directory;
 
-  /**
-   * What an earlier process knew of the checks, until the first tags come. Null if those are from
-   * before a start of the machine, and of all its services.
-   */
+  /** What an earlier process has left, until the first tags come. */
   @GuardedBy("this")
-  private @Nullable Map<String, Map<String, CheckResult>> lastResults = Map.of();
+  private LastStates last = LastStates.NONE;
 
   /** Tells the other nodes of all services; null where only the tags do. */
   private volatile @Nullable RecordExchange records;
@@ -92,6 +90,7 @@ public final class LocalServices {
   }
 
   LocalServices(Clock clock, LongSupplier nanoTime) {
+    this.clock = clock;
     this.nanoTime = nanoTime;
     this.registrations = new Registrations(clock, nanoTime);
     this.drains = new Drains(registrations, clock, nanoTime, this::changed);
@@ -125,11 +124,8 @@ public final class LocalServices {
     }
     directory = confDir;
     if (old == null) {
-      registrations.checks.setEarlier(ServiceFiles.times(store, confDir));
-      lastResults =
-          ServiceFiles.areOfEarlierBoot(store, confDir)
-              ? null
-              : ServiceFiles.results(store, confDir);
+      last = LastStates.read(store, confDir);
+      registrations.checks.setEarlier(last.times());
     }
     registrations.open(store, confDir);
     drains.open(store, confDir);
@@ -194,6 +190,11 @@ public final class LocalServices {
    */
   public String status(boolean hasValues) {
     return ServiceFiles.status(this, hasValues ? text -> text : CheckSecrets::withoutValues);
+  }
+
+  /** Returns what the status file has when its monitor ends. */
+  String lastStatus() {
+    return ServiceFiles.last(this, clock.instant());
   }
 
   /** Sets what the monitor does after each change. It must not wait. */
@@ -357,10 +358,11 @@ public final class LocalServices {
       registrar.verify();
     }
     drains.moveConfigured(tags.own().services());
-    if (isFirst && lastResults != null) {
-      announcer.adoptAll(lastResults);
-      lastResults = Map.of();
+    if (isFirst && !last.isOfEarlierBoot()) {
+      // A command runs no check that could correct an old result.
+      announcer.adoptAll(registrations.checks.isMonitored() ? last : LastStates.NONE);
     }
+    last = LastStates.NONE;
   }
 
   /** See {@link Announcer#record}. */

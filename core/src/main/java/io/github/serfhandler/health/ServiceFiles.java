@@ -1,105 +1,35 @@
 package io.github.serfhandler.health;
 
-import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.OwnFile;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
-import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The status file of the services: what {@code checks} prints, and for the next process the state
- * of each one and since when it has it. Stateless.
+ * The status file of the services: what {@code checks} prints, and the next process takes as its
+ * {@link LastStates}. Stateless.
  */
 final class ServiceFiles {
-  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
-
-  private static final String BOOT = "boot";
+  static final String BOOT = "boot";
+  static final String STOPPED = "stopped";
 
   private ServiceFiles() {}
 
-  /** Returns since when services and checks had their last status, by {@link #key}. */
-  static Map<String, Instant> times(FileStore store, Path confDir) {
-    Map<String, Instant> times = new HashMap<>();
-    return new OwnFile(store, confDir, ServiceMonitor.STATUS_FILE, LOG)
-        .read(
-            times,
-            json -> {
-              for (JsonValue service : json.required("services").asArray()) {
-                addTime(times, service);
-                service.required("checks").asArray().forEach(check -> addTime(times, check));
-              }
-              return times;
-            });
-  }
-
-  /**
-   * Returns the last results of checks, by the ID of their service and their own. Those of the node
-   * are at {@link LocalService#NODE}.
-   */
-  static Map<String, Map<String, CheckResult>> results(FileStore store, Path confDir) {
-    return new OwnFile(store, confDir, ServiceMonitor.STATUS_FILE, LOG)
-        .read(Map.of(), ServiceFiles::results);
-  }
-
-  private static Map<String, Map<String, CheckResult>> results(JsonValue file) {
-    Map<String, Map<String, CheckResult>> results = new HashMap<>();
-    for (JsonValue service : file.required("services").asArray()) {
-      String id = service.required("id").asText();
-      for (JsonValue check : service.required("checks").asArray()) {
-        HealthStatus status =
-            HealthStatus.valueOf(check.required("status").asText().toUpperCase(Locale.ROOT));
-        if (status != HealthStatus.PENDING) {
-          results
-              .computeIfAbsent(
-                  LocalService.isNode(id) ? LocalService.NODE : id, first -> new HashMap<>())
-              .put(
-                  check.required("id").asText(),
-                  CheckResult.of(status, check.required("output").asText()));
-        }
-      }
-    }
-    return results;
-  }
-
-  /** Returns whether the machine has started again since the file was written. */
-  static boolean areOfEarlierBoot(FileStore store, Path confDir) {
-    return new OwnFile(store, confDir, ServiceMonitor.STATUS_FILE, LOG)
-        .read(
-            false,
-            json -> json.member(BOOT).filter(id -> !id.asText().equals(bootId())).isPresent());
-  }
-
   /** Returns what Linux calls this start of the machine; empty if it does not tell. */
-  private static String bootId() {
+  static String bootId() {
     try {
       return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
     } catch (IOException e) {
       return "";
     }
-  }
-
-  private static void addTime(Map<String, Instant> times, JsonValue state) {
-    String since = state.required("since").asText();
-    if (!since.isEmpty()) { // A drained service without checks has none.
-      String key = key(state.required("id").asText(), state.required("status").asText());
-      times.put(key, Instant.parse(since));
-    }
-  }
-
-  static String key(String id, String status) {
-    return status + " " + id;
   }
 
   /**
@@ -108,6 +38,16 @@ final class ServiceFiles {
    * @param shown returns what it shows of the output of a check
    */
   static String status(LocalServices services, UnaryOperator<String> shown) {
+    return json(services, shown).build().indented() + "\n";
+  }
+
+  /** Returns the content of the public one for a process that ends now. */
+  static String last(LocalServices services, Instant now) {
+    return json(services, CheckSecrets::withoutValues).put(STOPPED, time(now)).build().indented()
+        + "\n";
+  }
+
+  private static JsonObject.Builder json(LocalServices services, UnaryOperator<String> shown) {
     List<CheckState> checks = services.checks();
     Map<String, List<CheckState>> ofServices =
         checks.stream().collect(Collectors.groupingBy(CheckState::serviceId));
@@ -151,13 +91,10 @@ final class ServiceFiles {
                         .put("checks", JsonArray.EMPTY)
                         .build()));
     return JsonObject.builder()
-            .put("pid", ProcessHandle.current().pid())
-            .put(BOOT, bootId())
-            .put("problem", services.problem())
-            .put("services", JsonArray.of(all))
-            .build()
-            .indented()
-        + "\n";
+        .put("pid", ProcessHandle.current().pid())
+        .put(BOOT, bootId())
+        .put("problem", services.problem())
+        .put("services", JsonArray.of(all));
   }
 
   /** Returns who announces a service. */

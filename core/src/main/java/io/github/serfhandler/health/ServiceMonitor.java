@@ -348,6 +348,9 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
     checker.close();
     runner.wakeup();
     WorkerThread.closeAll(List.of(checker, announcer), CheckRunner.CLOSE_TIMEOUT);
+    if (announcer.isStarted() && !announcer.isAlive()) {
+      statusFile.writeUnsynced(services.lastStatus());
+    }
     runner.close();
     running.clear();
   }

@@ -1007,8 +1007,13 @@ class LocalServicesTest {
   /** Saves what a process knows, and returns the next one, which has read these tags. */
   private LocalServices restarted(LocalServices first, ServiceTags tags, Path folder)
       throws IOException {
-    Files.writeString(
-        folder.resolve(".serf-handler/checks.json"), first.status(/* hasValues= */ false));
+    return restarted(first, tags, folder, Duration.ZERO);
+  }
+
+  private LocalServices restarted(LocalServices first, ServiceTags tags, Path folder, Duration away)
+      throws IOException {
+    Files.writeString(folder.resolve(".serf-handler/checks.json"), first.lastStatus());
+    clock.advance(away);
     LocalServices second = open(folder);
     second.adopt(tags);
     return second;
@@ -1065,8 +1070,11 @@ class LocalServicesTest {
     assertThat(second.next(failed).inUse()).hasSize(2);
   }
 
-  @Test
-  void aFailedCheckOfTheNodeCountsUntilItHasRunAgain(@TempDir Path folder) throws IOException {
+  /** Somebody may have corrected the check meanwhile. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aFailedCheckOfTheNodeCountsUntilItHasRunAgain(boolean canRun, @TempDir Path folder)
+      throws IOException {
     LocalServices first = open(folder);
     first.registrar().register(web(80));
     ServiceTags working = first.next(EMPTY);
@@ -1074,7 +1082,42 @@ class LocalServicesTest {
     finish(first, CRITICAL);
     ServiceTags failed = first.next(working);
     assertThat(failed.inUse()).isEmpty();
-    assertThat(restarted(first, failed, folder).next(failed).inUse()).isEmpty();
+    LocalServices second = restarted(first, failed, folder);
+    assertThat(second.next(failed).inUse()).isEmpty();
+    CheckResult result = canRun ? CheckResult.of(PASSING, "") : CheckResult.problem("no such host");
+    second.start().forEach(check -> second.finish(check, result));
+    assertThat(second.next(failed).inUse()).hasSize(1);
+  }
+
+  /** It would be deregistered in the end, or stay out of use after the node's check is removed. */
+  @Test
+  void aFailureOfTheNodeIsNoneOfItsServicesAfterARestart(@TempDir Path folder) throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80, http(1), ttl("a", TTL, Duration.ZERO)));
+    finish(first, PASSING);
+    assertThat(first.registrar().report("a", PASSING, "")).isTrue();
+    ServiceTags working = first.next(EMPTY);
+    first.registrar().addCheck("", ttl("disk", TTL, Duration.ZERO), Owner.TRUSTED);
+    assertThat(first.registrar().report("disk", CRITICAL, "full")).isTrue();
+    ServiceTags failed = first.next(working);
+    Files.delete(folder.resolve(".serf-handler/node-checks.json"));
+    LocalServices second = restarted(first, failed, folder);
+    assertThat(second.checks()).extracting(CheckState::status).containsExactly(PASSING, PASSING);
+    assertThat(second.next(failed).inUse()).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PASSING, 20, PASSING", "PASSING, 40, PENDING", "CRITICAL, 40, CRITICAL"})
+  void aReportCountsWithinItsTtlIfSerfHasRestartedAsWell(
+      HealthStatus reported, int seconds, HealthStatus next, @TempDir Path folder)
+      throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO), http(1)));
+    finish(first, PASSING);
+    assertThat(first.registrar().report("a", reported, "")).isTrue();
+    assertThat(first.next(EMPTY).entries("svc")).hasSize(1);
+    LocalServices second = restarted(first, EMPTY, folder, Duration.ofSeconds(seconds));
+    assertThat(second.checks()).extracting(CheckState::status).containsExactly(next, PENDING);
   }
 
   /** The disk was full, or the process was killed before it wrote. */
@@ -1138,8 +1181,8 @@ class LocalServicesTest {
          {"id": "shop/jobs:9", "status": "passing", "since": "", "checks": []},
          {"id": "web", "status": "critical", "since": "2026-12-21T18:00:00Z", "checks": []}]}
         """);
-    assertThat(ServiceFiles.times(new FileStore(clock, notice -> {}), folder))
-        .containsOnlyKeys(ServiceFiles.key("web", "critical"));
+    assertThat(LastStates.read(new FileStore(clock, notice -> {}), folder).times())
+        .containsOnlyKeys(LastStates.key("web", "critical"));
   }
 
   @Test
