@@ -97,6 +97,9 @@ final class CheckTracker {
   void adopt(CheckResult announced, Instant time, long now) {
     record(announced, time, now);
     passedAt = null; // It was no run.
+    if (spec.runs() && status == HealthStatus.PASSING) {
+      output = ""; // Else no run would replace it.
+    }
     phase = Phase.SETTLED;
   }
 

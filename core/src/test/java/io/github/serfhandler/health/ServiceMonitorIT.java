@@ -159,19 +159,21 @@ class ServiceMonitorIT {
     await().until(() -> tags().get("svc").contains("shop/web:80"));
     int changes = agent.requests("tags").size();
     monitor.close();
+    assertThat(LastStates.read(new FileStore(Clock.systemUTC(), notice -> {}), folder).stopped())
+        .isNotEqualTo(LastStates.NONE.stopped());
     server.answer(RawServer.status("500 Error"));
     restart();
     Map<String, String> before = tags();
     assertThat(services.services())
         .extracting(ServiceState::status)
         .containsExactly(HealthStatus.PASSING, HealthStatus.CRITICAL);
-    server.answer(RawServer.status("200 OK"));
+    server.answer(RawServer.status("202 Accepted"));
     await()
         .untilAsserted(
             () ->
                 assertThat(services.checks())
                     .extracting(CheckState::output)
-                    .containsExactly("200 OK", "Connection refused"));
+                    .containsExactly("202 Accepted", "Connection refused"));
     assertThat(tags()).isEqualTo(before);
     assertThat(agent.requests("tags")).hasSize(changes);
   }
