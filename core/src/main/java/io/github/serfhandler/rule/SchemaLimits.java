@@ -4,6 +4,7 @@ import dev.harrel.jsonschema.EvaluationContext;
 import dev.harrel.jsonschema.Evaluator;
 import dev.harrel.jsonschema.JsonNode;
 import dev.harrel.jsonschema.SchemaParsingContext;
+import io.github.serfhandler.util.ProcessorLimit;
 import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,10 +31,10 @@ final class SchemaLimits {
 
   private static final Field ANNOTATIONS = field("annotations");
 
-  /** Whether a validation has begun: the operator's schema itself is not limited. */
-  private boolean active;
+  /** Null until a validation has begun: the operator's schema itself is not limited. */
+  private @Nullable ProcessorLimit time;
 
-  private long end;
+  private long begin;
   private long bytes;
   private int depth;
   private int steps;
@@ -49,8 +50,8 @@ final class SchemaLimits {
   }
 
   void start(Duration timeout) {
-    active = true;
-    end = System.nanoTime() + timeout.toNanos();
+    time = new ProcessorLimit(timeout);
+    begin = System.nanoTime();
     bytes = 0;
     depth = 0;
     steps = 0;
@@ -59,15 +60,15 @@ final class SchemaLimits {
   /** Counts memory that is in use until the end of the validation. */
   void use(long count) {
     bytes += count;
-    if (active && bytes > MAX_BYTES) {
+    if (time != null && bytes > MAX_BYTES) {
       throw new LimitException("it takes too much memory to validate", null);
     }
   }
 
   /** Checks the time now and then. */
   void step() {
-    if (++steps % CHECK_INTERVAL == 0 && active) {
-      if (System.nanoTime() - end > 0) {
+    if (++steps % CHECK_INTERVAL == 0 && time != null) {
+      if (time.isReachedAfter(System.nanoTime() - begin)) {
         throw new LimitException("it takes too long to validate", null);
       }
       if (Thread.currentThread().isInterrupted()) {
@@ -81,7 +82,7 @@ final class SchemaLimits {
       long results =
           ((Collection<?>) ERRORS.get(context)).size()
               + (long) ((Collection<?>) ANNOTATIONS.get(context)).size();
-      if (active && bytes + results * (RESULT_BYTES + LEVEL_BYTES * depth) > MAX_BYTES) {
+      if (time != null && bytes + results * (RESULT_BYTES + LEVEL_BYTES * depth) > MAX_BYTES) {
         throw new LimitException("it takes too much memory to validate", null);
       }
     } catch (IllegalAccessException e) {

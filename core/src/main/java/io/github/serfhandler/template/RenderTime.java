@@ -1,7 +1,7 @@
 package io.github.serfhandler.template;
 
 import io.github.serfhandler.render.RenderException;
-import java.lang.management.ManagementFactory;
+import io.github.serfhandler.util.ProcessorLimit;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -15,30 +15,26 @@ import java.util.concurrent.TimeUnit;
  * fault of the template.
  */
 final class RenderTime implements AutoCloseable {
-  private static final long QUICK = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long QUICK = ProcessorLimit.QUICK_NANOS;
   private static final long TURN = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** A rendering that waits for a disk during its turn must not hold up the others. */
   private static final long MAX_WAIT = TimeUnit.SECONDS.toNanos(1);
 
-  private static final int BUSY_FACTOR = 6;
-
   private static final Semaphore TURNS = new Semaphore(1, /* fair= */ true);
 
   private final Duration limit;
+  private final ProcessorLimit processor;
   private final long begin = System.nanoTime();
   private long waited;
   private long turnBegan;
   private boolean hasTurn;
-
-  /** The processor time of this thread when the rendering became slow; negative before. */
-  private long processorBegin = -1;
-
   private int calls;
 
   /** Begins now. */
   RenderTime(Duration limit) {
     this.limit = limit;
+    this.processor = new ProcessorLimit(limit);
   }
 
   /** For calls that take less time than reading the clock. */
@@ -56,29 +52,17 @@ final class RenderTime implements AutoCloseable {
   void check() {
     long now = System.nanoTime();
     long used = now - begin - waited;
-    if (used >= limit.toNanos()
-        && (worked() + QUICK >= limit.toNanos() || used >= BUSY_FACTOR * limit.toNanos())) {
+    if (processor.isReachedAfter(used)) {
       throw new RenderException(
           "rendering takes longer than "
               + limit.toSeconds()
               + " s; look for loops inside loops, or for a macro that calls itself");
-    }
-    if (used > QUICK && processorBegin < 0) {
-      processorBegin = processorTime();
     }
     if (used > QUICK && (!hasTurn || now - turnBegan > TURN)) {
       waitForTurn();
       turnBegan = System.nanoTime();
       waited += turnBegan - now;
     }
-  }
-
-  private long worked() {
-    return processorBegin < 0 ? 0 : processorTime() - processorBegin;
-  }
-
-  private static long processorTime() {
-    return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
   }
 
   private void waitForTurn() {
