@@ -48,7 +48,7 @@
     <skip.other.tests>false</skip.other.tests>
     <maven.test.skip>${skip.other.tests}</maven.test.skip>
     <!-- How many classes of integration tests run at once. They mostly wait for other processes. -->
-    <integration.forks>5</integration.forks>
+    <integration.forks>6</integration.forks>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- A fixed time stamp: the same sources give the same jars, byte for byte. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
