@@ -262,14 +262,16 @@ public final class ProductNodes {
   /**
    * Asks all nodes for their version of a key, before it is changed. If all nodes of its product
    * seem to have only Serf, they get the whole time: nobody else can tell the version.
+   *
+   * @param timeout 0 for as long as the Serf agent waits
    */
-  Answers askBeforeChange(Key key) {
+  Answers askBeforeChange(Key key, Duration timeout) {
     SortedSet<String> nodes = of(key.product());
     if (!serfOnly().containsAll(nodes) && !unheard.containsAll(nodes)) {
-      return ask(key.toString(), nodes, Duration.ZERO);
+      return ask(key.toString(), nodes, timeout);
     }
     expect(nodes);
-    Answers answers = ask(key.toString(), nodes, Duration.ZERO);
+    Answers answers = ask(key.toString(), nodes, timeout);
     serfOnly().addAll(answers.silent);
     return answers;
   }

@@ -22,6 +22,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -80,6 +81,12 @@ public final class Publication {
       Stream.concat(
               OPTIONS.stream(), Stream.of(RollingPublication.ROLLING, RollingPublication.SOAK))
           .toList();
+
+  /**
+   * How long nodes get once more if the command would fail without an answer. The first answer of
+   * an agent on a busy machine can take longer than Serf waits.
+   */
+  private static final Duration LAST_CHANCE = Duration.ofSeconds(5);
 
   private final Invocation invocation;
 
@@ -261,7 +268,13 @@ public final class Publication {
     }
     Optional<Version> own = local.store().newest(key);
     // All of them: the one that answers last may be the one that wants changes in turns.
-    ProductNodes.Answers answers = fleet.askBeforeChange(key).knowing(own);
+    ProductNodes.Answers answers = fleet.askBeforeChange(key, Duration.ZERO).knowing(own);
+    if (own.isEmpty()
+        && answers.statuses().isEmpty()
+        && !answers.silent().isEmpty()
+        && invocation.given(VERSION).isEmpty()) {
+      answers = fleet.askBeforeChange(key, LAST_CHANCE);
+    }
     NextVersion next = NextVersion.of(key, own, answers, Wiring.trust(settings), invocation::warn);
     warnOfStore(key, answers);
     if (base.isPresent()) {

@@ -65,7 +65,7 @@ final class RollingPublication {
             members -> fleet.serfOnly(),
             update -> new LocalCopy(invocation).offer(update, fleet));
     this.fleet = fleet;
-    this.answers = fleet.askBeforeChange(key);
+    this.answers = fleet.askBeforeChange(key, Duration.ZERO);
     this.options =
         new RolloutLead.Options(
             invocation.value(SOAK),

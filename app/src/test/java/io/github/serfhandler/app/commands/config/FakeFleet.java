@@ -16,8 +16,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
 
 /**
@@ -31,7 +33,7 @@ public final class FakeFleet implements AutoCloseable {
   private final FakeAgent agent = FakeAgent.start();
   private final Map<String, Map<String, byte[]>> answers = new ConcurrentHashMap<>();
   private final Map<String, byte[]> firstFormat = new ConcurrentHashMap<>();
-  private final Set<String> missing = ConcurrentHashMap.newKeySet();
+  private final Queue<String> missing = new ConcurrentLinkedQueue<>();
   private final Set<String> slow = ConcurrentHashMap.newKeySet();
 
   public FakeFleet() {
@@ -95,7 +97,7 @@ public final class FakeFleet implements AutoCloseable {
     return this;
   }
 
-  /** Lets a node not get the next query. */
+  /** Lets a node not get one more of the next queries. */
   FakeFleet missesOneQuery(String node) {
     missing.add(node);
     return this;

@@ -327,10 +327,16 @@ class PublishCommandTest {
   @Test
   void requiresAVersionIfNoNodeAnswers() throws IOException {
     publish().assertFailed(1, "cannot find the next version of shop/db", "give --version");
-    assertThat(fleet.queries("config_status")).hasSize(2);
+    assertThat(fleet.queries("config_status")).hasSize(4);
     fleet.assertNothingSent();
     assertThat(publish("--version=1").assertDone().out())
         .startsWith("published shop/db version 1 (");
+  }
+
+  @Test
+  void asksOnceMoreBeforeItFailsWithoutAnAnswer() throws IOException {
+    fleet.holds("node1", 12).missesOneQuery("node1").missesOneQuery("node1");
+    assertThat(publish().assertDone().out()).startsWith("published shop/db version 13 (");
   }
 
   @Test
