@@ -41,7 +41,8 @@ final class OldNode implements AutoCloseable {
    * Unpacks the data of a version.
    *
    * @param version the name of an archive, without its ending
-   * @param name the node: {@code n1}, or {@code s1}, where configuration is signed
+   * @param name the node: {@code n1}; {@code s1}, where configuration is signed; or, since {@code
+   *     fourth}, {@code r1} or {@code r3}, which have the records of other nodes
    */
   OldNode(Programs programs, Path temp, String version, String name) throws IOException {
     this.programs = programs;
@@ -101,11 +102,16 @@ final class OldNode implements AutoCloseable {
 
   /** Runs a command with the settings of the node, and returns its output. */
   String run(String... args) {
-    List<String> all = new ArrayList<>(List.of(args));
-    all.add(settings());
-    Run run = Run.of(all.toArray(String[]::new));
+    Run run = runWithAnyStatus(args);
     assertThat(run.status()).as(run.toString()).isZero();
     return run.out();
+  }
+
+  /** Runs a command with the settings of the node, and leaves its exit status to the caller. */
+  Run runWithAnyStatus(String... args) {
+    List<String> all = new ArrayList<>(List.of(args));
+    all.add(settings());
+    return Run.of(all.toArray(String[]::new));
   }
 
   private String settings() {

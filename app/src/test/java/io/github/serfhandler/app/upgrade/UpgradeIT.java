@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -36,7 +37,7 @@ class UpgradeIT {
   @TempDir Path temp;
 
   @ParameterizedTest
-  @ValueSource(strings = {"first", "second", "third"})
+  @ValueSource(strings = {"first", "second", "third", "fourth"})
   void readsWhatIsStoredWithoutAnAgent(String version) throws IOException {
     for (String name : List.of("n1", "s1")) {
       try (OldNode node = new OldNode(programs, temp.resolve(name), version, name)) {
@@ -56,7 +57,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"first", "second", "third"})
+  @ValueSource(strings = {"first", "second", "third", "fourth"})
   void continuesWhatTheOldAgentsDid(String version) throws IOException {
     try (OldNode signed = new OldNode(programs, temp.resolve("s1"), version, "s1");
         OldNode node = new OldNode(programs, temp.resolve("n1"), version, "n1")) {
@@ -99,13 +100,109 @@ class UpgradeIT {
     }
   }
 
+  /** The other nodes do not run, so the stored records are the only source of most services. */
+  @ParameterizedTest
+  @ValueSource(strings = "fourth")
+  void keepsRecordsAndCheckStates(String version) throws IOException {
+    try (OldNode node = new OldNode(programs, temp, version, "r1")) {
+      Path expected = node.beside("expected/r1-services.json");
+      assertThat(node.beside("expected/r1-members.json"))
+          .as("the tags have no room for these services")
+          .content()
+          .doesNotContain("own-service-49", "other-service-49");
+      assertContains(node.run("services", "--format=json"), expected);
+
+      PackagedProgram agent = restart(node);
+
+      assertChecks(node, "r1");
+      assertThat(node.file("services.json"))
+          .content()
+          .contains("own-service-49", "other-service-49", "good", "warned")
+          .doesNotContain("flaky", "failed", "repaired", "other-service-48", "store");
+      String services = node.run("services", "--format=json");
+      assertContains(services, expected);
+      assertThat(services).contains("queue is full", "new disks", "kernel update");
+      assertNothingWasReported(agent, node);
+      assertThat(node.file(".serf-handler/record.json"))
+          .as("the nodes that receive the changes of this node")
+          .content()
+          .contains("\"r2\"", "\"r3\"");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = "fourth")
+  void keepsAFailedNodeCheckAndNodeMaintenance(String version) throws IOException {
+    try (OldNode node = new OldNode(programs, temp, version, "r3")) {
+      PackagedProgram agent = restart(node);
+
+      assertChecks(node, "r3");
+      assertThat(node.file("services.json")).content().doesNotContain("store");
+      assertNothingWasReported(agent, node);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = "fourth")
+  void keepsAuthorsMessagesAndArchivedDeletions(String version) throws IOException {
+    try (OldNode node = new OldNode(programs, temp, version, "r1")) {
+      String history = node.run("config", "history", "shop", "db", "--format=json");
+
+      assertContains(history, node.beside("expected/r1-history.json"));
+      assertThat(history).contains("root@r2", "first version", "root@r1", "move to the new server");
+      assertThat(parsed(node.run("config", "history", "shop", "old", "--format=json")))
+          .singleElement()
+          .satisfies(row -> assertThat(row.required("version").asLong()).isEqualTo(2));
+    }
+  }
+
+  /** Starts the agent and waits until it has replaced the services and checks of the old one. */
+  private static PackagedProgram restart(OldNode node) throws IOException {
+    Path checks = node.file(".serf-handler/checks.json");
+    assertThat(checks).content().contains("\"stopped\"");
+    Files.delete(node.file("services.json"));
+    PackagedProgram agent = node.startAgent();
+    awaitText(node.file("services.json"), "other-service-10");
+    Waiting.until(
+        "the check states of the new agent",
+        () -> assertThat(checks).content().doesNotContain("\"stopped\""));
+    return agent;
+  }
+
+  /** Compares the states of the services and their checks with those before the restart. */
+  private static void assertChecks(OldNode node, String name) throws IOException {
+    String before = Files.readString(node.beside("expected/" + name + "-checks.json"));
+    assertThat(states(node.runWithAnyStatus("checks", "--format=json").out()))
+        .containsExactlyInAnyOrderElementsOf(states(before));
+  }
+
+  private static List<String> states(String checks) {
+    List<String> states = new ArrayList<>();
+    for (JsonValue service : parsed(checks)) {
+      states.add(state(service, "service"));
+      for (JsonValue check : service.required("checks").asArray()) {
+        // A restart restores the output with its secrets masked.
+        String output = check.required("output").asText().replace("not-a-secret", "***");
+        states.add(state(check, "id") + ": " + output);
+      }
+    }
+    return states;
+  }
+
+  /** Returns the name and the status, and its start time unless it is passing. */
+  private static String state(JsonValue row, String name) {
+    String status = row.required("status").asText();
+    String since = status.equals("passing") ? "" : " since " + row.required("since").asText();
+    return row.required(name).asText() + " " + status + since;
+  }
+
   /**
    * Compares all files with those that the old agent left. The mass-loss guard keeps the instances
    * of three failed nodes.
    */
   private static void assertFilesAreTheSame(OldNode node) {
     for (Path expected :
-        LiveFiles.below(node.beside("expected"), name -> !name.matches("[ns]1.*"))) {
+        LiveFiles.below(node.beside("expected"), name -> !name.matches("[nrs][0-9].*"))) {
       String name = expected.getFileName().toString();
       Path file = Files.exists(node.file(name)) ? node.file(name) : node.beside(name);
       assertThat(file).hasSameTextualContentAs(expected);
