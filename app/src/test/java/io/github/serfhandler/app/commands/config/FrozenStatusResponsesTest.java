@@ -1,0 +1,43 @@
+package io.github.serfhandler.app.commands.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Runs {@code config status} against the responses of released nodes, from {@code compat/messages}.
+ */
+class FrozenStatusResponsesTest {
+  private static final Path RESPONSES =
+      Path.of("..", "compat", "messages", "fourth", "config_status.txt");
+
+  /** Returns the summary that the command prints when all nodes give the same response. */
+  private static String summary(String part, String... subject) throws IOException {
+    String response =
+        Files.readAllLines(RESPONSES).stream()
+            .filter(line -> line.startsWith("response ") && line.contains(part))
+            .map(line -> line.split(" ", 4)[3])
+            .findFirst()
+            .orElseThrow();
+    try (FakeFleet fleet = new FakeFleet()) {
+      for (String node : List.of("node1", "node2", "node10")) {
+        fleet.answer("config_status", node, response);
+      }
+      List<String> args = new ArrayList<>(List.of("config", "status", fleet.option()));
+      args.addAll(List.of(subject));
+      return Run.of(args.toArray(String[]::new)).err();
+    }
+  }
+
+  @Test
+  void decidesByTheReasonWhetherTheNodesOnlyNeedTime() throws IOException {
+    assertThat(summary("\"why\":\"waiting for ", "shop", "slow")).contains("; wait");
+    assertThat(summary(": waiting for ", "shop")).contains("; wait");
+    assertThat(summary("version 1: check failed", "shop")).contains("; fix");
+  }
+}

@@ -1,0 +1,121 @@
+package io.github.serfhandler.testing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.json.JsonValue;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** The messages between the nodes of a release, from {@code compat/messages}. Immutable. */
+public final class FrozenMessages {
+  /** The messages of commit 5fef9e2d. */
+  public static final FrozenMessages FOURTH = new FrozenMessages("fourth");
+
+  private final Path folder;
+
+  /**
+   * One captured message.
+   *
+   * @param kind for example {@code event}, {@code query} or {@code response}
+   * @param node the sender; for a direct message and a request to a port, the receiver
+   */
+  public record Message(String kind, String node, Payload payload) {
+    private static Message parse(String line) {
+      String[] fields = line.split(" ", 4);
+      Payload payload =
+          switch (fields[2]) {
+            case "text" -> Payload.ofText(fields[3]);
+            case "json" -> Payload.ofText(JsonValue.parse(fields[3]).asText());
+            case "base64" -> Payload.of(Base64.getDecoder().decode(fields[3]));
+            default -> throw new IllegalArgumentException("unknown encoding: " + line);
+          };
+      return new Message(fields[0], fields[1], payload);
+    }
+
+    /** Returns the payload. */
+    public byte[] bytes() {
+      return payload.bytes();
+    }
+
+    /** Returns the payload as text. */
+    public String text() {
+      return payload.text();
+    }
+  }
+
+  private FrozenMessages(String release) {
+    this.folder = Path.of("..", "compat", "messages", release);
+  }
+
+  /** Returns the messages with this name and one of these kinds; fails if there are none. */
+  public List<Message> all(String name, String... kinds) {
+    List<Message> found =
+        read(name + ".txt")
+            .lines()
+            .map(Message::parse)
+            .filter(message -> List.of(kinds).contains(message.kind()))
+            .toList();
+    assertThat(found).as("%s %s", name, List.of(kinds)).isNotEmpty();
+    return found;
+  }
+
+  /** Returns the first message with this name and kind that contains a text. */
+  public Message find(String name, String kind, String part) {
+    return all(name, kind).stream()
+        .filter(message -> message.text().contains(part))
+        .findFirst()
+        .orElseThrow(() -> new AssertionError("no %s %s with %s".formatted(name, kind, part)));
+  }
+
+  /** Returns the Serf members with their tags. */
+  public List<Member> members() {
+    List<Member> members = new ArrayList<>();
+    for (JsonValue member : JsonValue.parse(read("members.json")).required("members").asArray()) {
+      Map<String, String> tags = new TreeMap<>();
+      member
+          .required("tags")
+          .asObject()
+          .members()
+          .forEach((key, value) -> tags.put(key, value.asText()));
+      String address = member.required("addr").asText().replaceFirst(":7946$", "");
+      MemberStatus status =
+          Stream.of(MemberStatus.values())
+              .filter(one -> one.word().equals(member.required("status").asText()))
+              .findFirst()
+              .orElseThrow();
+      try {
+        members.add(
+            new Member(
+                member.required("name").asText(),
+                InetAddress.getByName(address),
+                7946,
+                tags,
+                status));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+    return members;
+  }
+
+  /** Returns the content of a file of the release. */
+  public String read(String file) {
+    try {
+      return Files.readString(folder.resolve(file));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
