@@ -15,22 +15,26 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Changes the configuration of four instances behind a real HAProxy in turns, while clients send
- * requests all the time. Each instance restarts for it, and drains when it stops.
+ * Tests rolling updates of four instances behind a real HAProxy. Each instance restarts to apply a
+ * value, and is drained before it stops. The tests share the cluster, and each test starts with all
+ * instances in rotation.
  *
- * <p>No limit of time ends anything here: the bad value fails because the instance ends.
+ * <p>No timeout ends a rolling update here: the bad value fails because the instance exits.
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class RollingConfigIT {
@@ -77,95 +81,30 @@ class RollingConfigIT {
       fi
       """;
 
-  @RegisterExtension final SerfCluster serf = SerfCluster.create();
-  @RegisterExtension final Programs programs = new Programs();
-  @TempDir Path folder;
+  @RegisterExtension static final SerfCluster serf = SerfCluster.create();
+  @RegisterExtension static final Programs programs = new Programs();
+  @TempDir static Path folder;
 
-  private final int port = FreePort.find();
+  private static final int PORT = FreePort.find();
+  private static final List<PackagedProgram> instanceDaemons = new ArrayList<>();
 
-  /** The instances belong to no process of the test. */
-  @AfterEach
-  void stopInstances() throws IOException {
-    for (int i = 1; i <= 4; i++) {
-      Path pid = folder.resolve("web" + i).resolve("pid");
-      if (Files.exists(pid)) {
-        ProcessHandle.of(Long.parseLong(Files.readString(pid).strip()))
-            .ifPresent(ProcessHandle::destroy);
-      }
-    }
-  }
+  private static List<SerfNode> all = List.of();
+  private static List<SerfNode> nodes = List.of();
+  private static SerfNode lb;
+  private static HaproxyProcess haproxy;
 
-  private Path directory(SerfNode node) throws IOException {
-    return Files.createDirectories(folder.resolve(node.name()));
-  }
+  /** The last version number that was used. A version that is rolled back keeps its number. */
+  private static long lastVersion = 1;
 
-  private PackagedProgram agent(SerfNode node, String settings) throws IOException {
-    Path file = Files.writeString(directory(node).resolve("settings.yml"), settings);
-    return programs.start(
-        "agent",
-        "--log-level=debug",
-        "--rpc-addr=" + node.rpcAddr(),
-        "--conf-dir=" + directory(node).resolve("conf"),
-        "--config=" + file);
-  }
+  /** The nodes that the current test has drained. */
+  private final List<SerfNode> drained = new ArrayList<>();
 
-  private PackagedProgram startInstance(SerfNode node) throws IOException {
-    Path script =
-        Files.writeString(
-            directory(node).resolve("restart.sh"),
-            RESTART
-                .replace("FOLDER", directory(node).toString())
-                .replace("RPC", node.rpcAddr())
-                .replace("HOST", node.host())
-                .replace("PORT", String.valueOf(port)));
-    return agent(
-        node,
-        """
-            config.rules: [{match: shop/web, run: [/bin/sh, -e, %s], timeout: 10m, quiet: 10ms}]
-            services:
-              - name: shop/web
-                port: %d
-                checks: [{http: "http://%s:%d/", interval: 1s, timeout: 30s}]
-            """
-            .formatted(script, port, node.host(), port));
-  }
-
-  /** Returns the arguments of a command on a node. */
-  private String[] on(SerfNode node, String... command) throws IOException {
-    List<String> arguments = new ArrayList<>(List.of(command));
-    arguments.add("--rpc-addr=" + node.rpcAddr());
-    arguments.add("--conf-dir=" + directory(node).resolve("conf"));
-    return arguments.toArray(String[]::new);
-  }
-
-  private String[] publish(SerfNode by, String content, String... options) throws IOException {
-    Path file = Files.writeString(folder.resolve("web.json"), content);
-    List<String> arguments =
-        new ArrayList<>(
-            List.of("config", "publish", "shop", "web", file.toString(), "--timeout=1h"));
-    arguments.addAll(List.of(options));
-    return on(by, arguments.toArray(String[]::new));
-  }
-
-  private PackagedProgram publishInTurns(SerfNode by, String content) throws Exception {
-    PackagedProgram program = programs.start(publish(by, content, "--rolling", "--soak=1s"));
-    int unused = program.awaitStatus();
-    return program;
-  }
-
-  private Map<String, Integer> restarts(List<SerfNode> nodes) throws IOException {
-    Map<String, Integer> restarts = new TreeMap<>();
-    for (SerfNode node : nodes) {
-      restarts.put(node.name(), Files.readAllLines(directory(node).resolve("restarts")).size());
-    }
-    return restarts;
-  }
-
-  @Test
-  void losesNoRequestWhetherTheValueIsGoodOrBad() throws Exception {
+  @BeforeAll
+  @Timeout(value = 30, unit = TimeUnit.MINUTES)
+  static void startCluster() throws IOException {
     Files.writeString(folder.resolve("app.py"), APP);
     Programs.writeLauncher(folder);
-    List<SerfNode> all =
+    all =
         serf.startJoined(
             IntStream.range(0, 5)
                 .mapToObj(
@@ -174,8 +113,8 @@ class RollingConfigIT {
                             .withProfile("lan") // With "local", a busy node soon counts as silent.
                             .withTag("products", "shop"))
                 .toList());
-    SerfNode lb = all.get(0);
-    List<SerfNode> nodes = all.subList(1, 5);
+    lb = all.get(0);
+    nodes = all.subList(1, 5);
     PackagedProgram balancer =
         agent(
             lb,
@@ -192,73 +131,207 @@ class RollingConfigIT {
                   reload: ["true"]
             """
                 .replace("FOLDER", folder.toString())
-                .replace("PORT", String.valueOf(port)));
-    List<PackagedProgram> agents = new ArrayList<>(List.of(balancer));
+                .replace("PORT", String.valueOf(PORT)));
     for (SerfNode node : nodes) {
-      agents.add(startInstance(node));
+      instanceDaemons.add(startInstance(node));
     }
-    agents.forEach(agent -> agent.awaitErr("listening to user events and queries"));
+    balancer.awaitErr("listening to user events and queries");
+    instanceDaemons.forEach(agent -> agent.awaitErr("listening to user events and queries"));
     Path file = folder.resolve("haproxy.cfg");
     Waiting.until(
-        "the file of HAProxy",
+        "the HAProxy configuration",
         () -> assertThat(file).content().contains("web1:", "web2:", "web3:", "web4:"));
-    try (HaproxyProcess haproxy = HaproxyProcess.start(file, folder)) {
-      HaproxySocket socket = new HaproxySocket(folder.resolve("s"));
-      Run first = Run.of(publish(lb, "{\"limit\": 1}", "--wait"));
-      assertThat(first.status()).as(first.toString()).isZero();
-      Waiting.until(
-          "four instances in use",
-          () ->
-              assertThat(socket.servers("shop_web").values())
-                  .hasSize(4)
-                  .allMatch(state -> state.matches("weight [1-9].*")));
-      Traffic traffic = Traffic.start(port);
-      try (traffic) {
-        traffic.awaitMore(100);
-        PackagedProgram good = publishInTurns(lb, "{\"limit\": 2}");
-        assertThat(good.status()).as(good.toString()).isZero();
-        assertThat(good.out())
-            .containsPattern("turn 4 .*web\\d.* works after")
-            .contains("published shop/web version 2: it works on 5 of 5 nodes");
-        assertThat(restarts(nodes).values()).containsOnly(2);
+    haproxy = HaproxyProcess.start(file, folder);
+    Run first = Run.of(publish(lb, "{\"limit\": 1}", "--wait"));
+    assertThat(first.status()).as(first.toString()).isZero();
+    awaitAllInRotation();
+  }
 
-        PackagedProgram bad = publishInTurns(lb, "{\"limit\": \"high\"}");
-        assertThat(bad.status()).isEqualTo(1);
-        assertThat(bad.err()).contains("shop/web version 3 was not published: it failed on web");
-        for (SerfNode node : all) {
-          assertThat(directory(node).resolve("conf/shop/web.json"))
-              .content()
-              .contains("\"limit\": 2");
-        }
-        Waiting.until(
-            "the restart with the old value",
-            () -> // More than one, if the command was tried again before the value went back.
-            assertThat(restarts(nodes).values()).filteredOn(number -> number > 2).hasSize(1));
-        traffic.awaitMore(100);
-        traffic.stop();
-      }
-      assertThat(traffic.failures()).isEmpty();
-      assertThat(haproxy.loads()).isPositive();
-
-      for (SerfNode node : nodes.subList(1, 4)) {
-        Run drain = Run.of(on(node, "drain", "shop/web"));
-        assertThat(drain.status()).as(drain.toString()).isZero();
-      }
-      Waiting.until(
-          "one instance in use",
-          () ->
-              assertThat(socket.servers("shop_web").values())
-                  .filteredOn("maint"::equals)
-                  .hasSize(3));
-      Waiting.until( // Commands know what the agent has saved, a moment after HAProxy.
-          "the same for commands",
-          () -> assertThat(Run.of(on(lb, "services")).err()).contains("shop/web: 1 of 4 in use"));
-      Map<String, Integer> before = restarts(nodes);
-      PackagedProgram last = publishInTurns(lb, "{\"limit\": 3}");
-      assertThat(last.err())
-          .contains("only web1 has shop/web in use, and would restart it; first bring it back on")
-          .contains("web3 (shop/web:" + port + " is drained)");
-      assertThat(restarts(nodes)).isEqualTo(before);
+  /** Leaves every instance in rotation, even if the test failed while one was drained. */
+  @AfterEach
+  void restoreInstances() throws IOException {
+    for (SerfNode node : drained) {
+      Run undrain = Run.of(on(node, "undrain", "shop/web"));
+      assertThat(undrain.status()).as(undrain.toString()).isZero();
     }
+    awaitAllInRotation();
+  }
+
+  /** The instances are not children of any process that the test started. */
+  @AfterAll
+  static void stopHaproxyAndInstances() throws IOException {
+    if (haproxy != null) {
+      haproxy.close();
+    }
+    for (int i = 1; i <= 4; i++) {
+      Path pid = folder.resolve("web" + i).resolve("pid");
+      if (Files.exists(pid)) {
+        ProcessHandle.of(Long.parseLong(Files.readString(pid).strip()))
+            .ifPresent(ProcessHandle::destroy);
+      }
+    }
+  }
+
+  private static Path directory(SerfNode node) throws IOException {
+    return Files.createDirectories(folder.resolve(node.name()));
+  }
+
+  private static PackagedProgram agent(SerfNode node, String settings) throws IOException {
+    Path file = Files.writeString(directory(node).resolve("settings.yml"), settings);
+    return programs.start(
+        "agent",
+        "--log-level=debug",
+        "--rpc-addr=" + node.rpcAddr(),
+        "--conf-dir=" + directory(node).resolve("conf"),
+        "--config=" + file);
+  }
+
+  private static PackagedProgram startInstance(SerfNode node) throws IOException {
+    Path script =
+        Files.writeString(
+            directory(node).resolve("restart.sh"),
+            RESTART
+                .replace("FOLDER", directory(node).toString())
+                .replace("RPC", node.rpcAddr())
+                .replace("HOST", node.host())
+                .replace("PORT", String.valueOf(PORT)));
+    return agent(
+        node,
+        """
+            config.rules: [{match: shop/web, run: [/bin/sh, -e, %s], timeout: 10m, quiet: 10ms}]
+            services:
+              - name: shop/web
+                port: %d
+                checks: [{http: "http://%s:%d/", interval: 1s, timeout: 30s}]
+            """
+            .formatted(script, PORT, node.host(), PORT));
+  }
+
+  /** Returns the arguments of a command on a node. */
+  private static String[] on(SerfNode node, String... command) throws IOException {
+    List<String> arguments = new ArrayList<>(List.of(command));
+    arguments.add("--rpc-addr=" + node.rpcAddr());
+    arguments.add("--conf-dir=" + directory(node).resolve("conf"));
+    return arguments.toArray(String[]::new);
+  }
+
+  private static String[] publish(SerfNode by, String content, String... options)
+      throws IOException {
+    Path file = Files.writeString(folder.resolve("web.json"), content);
+    List<String> arguments =
+        new ArrayList<>(
+            List.of("config", "publish", "shop", "web", file.toString(), "--timeout=1h"));
+    arguments.addAll(List.of(options));
+    return on(by, arguments.toArray(String[]::new));
+  }
+
+  private static PackagedProgram rollOut(String content) throws Exception {
+    PackagedProgram program = programs.start(publish(lb, content, "--rolling", "--soak=1s"));
+    int unused = program.awaitStatus();
+    return program;
+  }
+
+  private static Map<String, Integer> restarts() throws IOException {
+    Map<String, Integer> restarts = new TreeMap<>();
+    for (SerfNode node : nodes) {
+      restarts.put(node.name(), Files.readAllLines(directory(node).resolve("restarts")).size());
+    }
+    return restarts;
+  }
+
+  /** Returns how often each instance has restarted since {@code before} was taken. */
+  private static List<Integer> restartsSince(Map<String, Integer> before) throws IOException {
+    List<Integer> counts = new ArrayList<>();
+    restarts().forEach((name, count) -> counts.add(count - before.getOrDefault(name, 0)));
+    return counts;
+  }
+
+  private static Collection<String> serverStates() {
+    return new HaproxySocket(folder.resolve("s")).servers("shop_web").values();
+  }
+
+  /** Waits until no restart script runs, and HAProxy and the commands see all four instances. */
+  private static void awaitAllInRotation() {
+    Waiting.until(
+        "four instances in rotation",
+        () -> {
+          for (PackagedProgram daemon : instanceDaemons) {
+            assertThat(daemon.process().children()).as("restart scripts").isEmpty();
+          }
+          assertThat(serverStates()).hasSize(4).allMatch(state -> state.matches("weight [1-9].*"));
+          assertThat(Run.of(on(lb, "services")).err()).doesNotContainPattern("[0-3] of 4 in use");
+        });
+  }
+
+  @Test
+  void appliesAGoodValueToEveryInstanceWithoutLosingARequest() throws Exception {
+    Map<String, Integer> before = restarts();
+    try (Traffic traffic = Traffic.start(PORT)) {
+      traffic.awaitMore(100);
+      long version = ++lastVersion;
+      PackagedProgram good = rollOut("{\"limit\": 2}");
+      assertThat(good.status()).as(good.toString()).isZero();
+      assertThat(good.out())
+          .containsPattern("turn 4 .*web\\d.* works after")
+          .contains("published shop/web version " + version + ": it works on 5 of 5 nodes");
+      assertThat(restartsSince(before)).containsOnly(1);
+      for (SerfNode node : all) {
+        assertThat(directory(node).resolve("conf/shop/web.json"))
+            .content()
+            .contains("\"limit\": 2");
+      }
+      assertNoRequestIsLost(traffic);
+    }
+  }
+
+  @Test
+  void rollsBackABadValueAfterOneInstanceWithoutLosingARequest() throws Exception {
+    Map<String, Integer> before = restarts();
+    String published = Files.readString(directory(lb).resolve("conf/shop/web.json"));
+    try (Traffic traffic = Traffic.start(PORT)) {
+      traffic.awaitMore(100);
+      long version = ++lastVersion;
+      PackagedProgram bad = rollOut("{\"limit\": \"high\"}");
+      assertThat(bad.status()).as(bad.toString()).isEqualTo(1);
+      assertThat(bad.err())
+          .contains("shop/web version " + version + " was not published: it failed on web");
+      for (SerfNode node : all) {
+        assertThat(directory(node).resolve("conf/shop/web.json")).hasContent(published);
+      }
+      // The canary restarts more than once if its command was retried before the rollback.
+      Waiting.until(
+          "the restart with the old value",
+          () -> assertThat(restartsSince(before)).filteredOn(count -> count > 0).hasSize(1));
+      assertNoRequestIsLost(traffic);
+    }
+  }
+
+  private static void assertNoRequestIsLost(Traffic traffic) throws InterruptedException {
+    traffic.awaitMore(100);
+    traffic.stop();
+    assertThat(traffic.failures()).isEmpty();
+    assertThat(haproxy.loads()).isPositive();
+  }
+
+  @Test
+  void refusesToRestartTheLastInstanceInRotation() throws Exception {
+    for (SerfNode node : nodes.subList(1, 4)) {
+      drained.add(node);
+      Run drain = Run.of(on(node, "drain", "shop/web"));
+      assertThat(drain.status()).as(drain.toString()).isZero();
+    }
+    Waiting.until(
+        "one instance in rotation",
+        () -> assertThat(serverStates()).filteredOn("maint"::equals).hasSize(3));
+    // Commands read the state that the daemon saves shortly after it updates HAProxy.
+    Waiting.until(
+        "the same state for commands",
+        () -> assertThat(Run.of(on(lb, "services")).err()).contains("shop/web: 1 of 4 in use"));
+    Map<String, Integer> before = restarts();
+    PackagedProgram refused = rollOut("{\"limit\": 3}");
+    assertThat(refused.err())
+        .contains("only web1 has shop/web in use, and would restart it; first bring it back on")
+        .contains("web3 (shop/web:" + PORT + " is drained)");
+    assertThat(restarts()).isEqualTo(before);
   }
 }
