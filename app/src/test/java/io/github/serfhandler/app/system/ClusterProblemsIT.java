@@ -1,0 +1,239 @@
+package io.github.serfhandler.app.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.app.PackagedProgram;
+import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.testkit.FreePort;
+import io.github.serfhandler.testkit.SerfCluster;
+import io.github.serfhandler.testkit.SerfNode;
+import io.github.serfhandler.testkit.SerfOptions;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests that {@code status}, the status file and the metrics report a problem in the cluster until
+ * it is fixed. The tests share three nodes, and each test starts with a healthy cluster.
+ *
+ * @see ProblemsIT
+ */
+@Timeout(600)
+class ClusterProblemsIT {
+  private static final int API = FreePort.find();
+  private static final int LOCAL_PORT = FreePort.find();
+  private static final int REMOTE_PORT = FreePort.find();
+
+  @RegisterExtension static final SerfCluster serf = SerfCluster.create();
+  @RegisterExtension static final Programs programs = new Programs();
+  @TempDir static Path temp;
+
+  /** Provides shop/web with a health check, and is a consumer of shop/web. */
+  private static SerfNode here;
+
+  /** Provides shop/web through a tag. */
+  private static SerfNode remote;
+
+  /** Provides no service. */
+  private static SerfNode spare;
+
+  private static PackagedProgram remoteDaemon;
+  private static ServerSocket localInstance;
+  private static ServerSocket remoteInstance;
+
+  @BeforeAll
+  static void startCluster() throws IOException {
+    localInstance = listen(LOCAL_PORT);
+    remoteInstance = listen(REMOTE_PORT);
+    List<SerfNode> nodes =
+        serf.startJoined(
+            List.of(
+                SerfOptions.named("here").withTag("products", "shop"),
+                SerfOptions.named("remote").withTag("svc", "shop/web:" + REMOTE_PORT),
+                SerfOptions.named("spare")));
+    here = nodes.get(0);
+    remote = nodes.get(1);
+    spare = nodes.get(2);
+    Files.writeString(
+        temp.resolve("here.yml"),
+        """
+        services: [{name: shop/web, port: %1$d, checks: [{tcp: "127.0.0.1:%1$d", interval: 1s, timeout: 30s}]}]
+        uses: [shop/web]
+        """
+            .formatted(LOCAL_PORT));
+    PackagedProgram unused = programs.start(on(here, "agent", "--api-listen=127.0.0.1:" + API));
+    remoteDaemon = programs.start(on(remote, "agent"));
+    unused = programs.start(on(spare, "agent"));
+    awaitHealthyCluster();
+  }
+
+  /** Repairs whatever a failed test has left broken. */
+  @AfterEach
+  void restoreCluster() throws IOException {
+    if (localInstance.isClosed()) {
+      localInstance = listen(LOCAL_PORT);
+    }
+    if (!remoteDaemon.isRunning()) {
+      remoteDaemon = programs.start(on(remote, "agent"));
+    }
+    if (!spare.isRunning()) {
+      spare.restart();
+    }
+    spare.join(here);
+    awaitHealthyCluster();
+  }
+
+  @AfterAll
+  static void stopInstances() throws IOException {
+    localInstance.close();
+    remoteInstance.close();
+  }
+
+  /** Nothing accepts the connections, so the backlog must hold those of all health checks. */
+  private static ServerSocket listen(int port) throws IOException {
+    return new ServerSocket(port, 4096);
+  }
+
+  /** Returns the arguments of a command on a node. */
+  private static String[] on(SerfNode node, String... command) {
+    List<String> arguments = new ArrayList<>(List.of(command));
+    arguments.add("--config=" + (node == here ? temp.resolve("here.yml") : "/dev/null"));
+    arguments.add("--rpc-addr=" + node.rpcAddr());
+    arguments.add("--conf-dir=" + temp.resolve(node.name()));
+    return arguments.toArray(String[]::new);
+  }
+
+  private static String statusFile(String name) {
+    return new ConfDir(temp.resolve("here")).text(".serf-handler/" + name);
+  }
+
+  private static List<Problem> problems() {
+    return ProblemList.parse(JsonValue.parse(statusFile("problems.json")));
+  }
+
+  private static String metrics() throws IOException, InterruptedException {
+    URI uri = URI.create("http://127.0.0.1:" + API + "/metrics");
+    return HttpClient.newHttpClient()
+        .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
+        .body();
+  }
+
+  private static void awaitHealthyCluster() {
+    Waiting.until(
+        "the other daemons to be known",
+        () -> assertThat(statusFile("nodes.json").split("\"handler\":true")).hasSize(3));
+    Waiting.until(
+        "no problems",
+        () -> {
+          assertThat(Run.of(on(here, "status")).out())
+              .isEqualTo("all is well: 3 nodes, 1 service; serf-handler runs on 3 nodes\n");
+          assertThat(metrics()).doesNotContain("serf_handler_problem{");
+          assertThat(problems()).isEmpty();
+        });
+  }
+
+  /** Waits until this is the only problem in the status file and in {@code status}. */
+  private static void awaitProblem(String text) {
+    Waiting.until(
+        "the problem",
+        () -> {
+          String metrics = metrics(); // The daemon checks other nodes only while it is observed.
+          assertThat(problems()).extracting(Problem::text).containsExactly(text);
+          assertThat(metrics).contains("problem=\"" + text + "\"");
+        });
+    // A node that is briefly busy is reported as a problem too.
+    Waiting.until(
+        "the same problem in the status",
+        () -> {
+          Run status = Run.of(on(here, "status", "--format=json"));
+          assertThat(status.status()).isEqualTo(1);
+          assertThat(JsonValue.parse(status.out()).asArray())
+              .extracting(one -> one.required("problem").asText())
+              .containsExactly(text);
+        });
+  }
+
+  @Test
+  void reportsAnInstanceThatAConsumerCannotReach() throws IOException {
+    int closedPort = FreePort.find();
+    try {
+      // A consumer checks an instance when it is new or has moved.
+      remote.setTag("svc", "shop/web:" + closedPort);
+      Waiting.until(
+          "the failed reachability check",
+          () -> {
+            Run status = Run.of(on(spare, "status"));
+            assertThat(status.out())
+                .startsWith("warning   here: reaches 1 of 2 instances of shop/web")
+                .contains("remote: connection refused", "let it listen on all addresses");
+            assertThat(status.status()).isEqualTo(1);
+            assertThat(metrics()).contains("kind=\"reach\"");
+            assertThat(Run.of(on(spare, "why", "shop/web", "remote")).out())
+                .contains("here: reaches 1 of 2 instances of shop/web");
+          });
+      try (ServerSocket instance = listen(closedPort)) {
+        assertThat(instance.isBound()).isTrue();
+        awaitHealthyCluster();
+      }
+    } finally {
+      remote.setTag("svc", "shop/web:" + REMOTE_PORT);
+    }
+  }
+
+  @Test
+  void reportsAKilledDaemonAndWaitsForItsRestart() {
+    int unused = remoteDaemon.signal("KILL").status();
+    awaitProblem("serf-handler does not answer");
+    assertThat(programs.run(on(here, "status", "--wait", "--timeout=1s")).status()).isEqualTo(1);
+
+    // As after an upgrade, the daemon starts while the command is waiting.
+    PackagedProgram waiting = programs.start(on(remote, "status", "--wait", "--timeout=5m"));
+    remoteDaemon = programs.start(on(remote, "agent"));
+    awaitHealthyCluster();
+    assertThat(waiting.status()).isZero();
+    assertThat(waiting.err()).isEmpty();
+  }
+
+  @Test
+  void reportsANodeThatDidNotRejoinAfterARestart() {
+    spare.leave();
+    spare.restart();
+    awaitProblem("Serf runs there, but apart from this cluster");
+    Waiting.until(
+        "the status on the isolated node",
+        () ->
+            assertThat(Run.of(on(spare, "status")).out())
+                .contains("spare: this node sees no other", "serf join " + here.host()));
+
+    spare.join(here);
+    awaitHealthyCluster();
+  }
+
+  @Test
+  void reportsAnInstanceWhoseHealthCheckFails() throws IOException {
+    localInstance.close();
+    awaitProblem("shop/web is out of service");
+
+    localInstance = listen(LOCAL_PORT);
+    awaitHealthyCluster();
+  }
+}
