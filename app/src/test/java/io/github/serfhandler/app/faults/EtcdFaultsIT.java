@@ -12,16 +12,21 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills and stops etcd and its watchers while values are put. All faults hit one fleet. */
+/**
+ * Kills and stops etcd and its watchers while values are written. The tests share etcd and the
+ * cluster, and each test starts its own watchers.
+ */
 class EtcdFaultsIT {
   /** Longer than the timeout of a request to etcd. */
   private static final Duration LONG = Duration.ofSeconds(8);
@@ -32,16 +37,13 @@ class EtcdFaultsIT {
 
   @TempDir static Path temp;
 
-  /** The last value of each key. */
-  private static final Map<String, String> VALUES = new TreeMap<>();
-
   private static EtcdNode etcd;
   private static StoreFleet fleet;
   private static List<SerfNode> nodes = List.of();
   private static SerfNode coordinator;
 
-  /** The watcher on the coordinator. */
-  private static PackagedProgram first;
+  /** The watchers that the current test has started. */
+  private final List<PackagedProgram> started = new ArrayList<>();
 
   @BeforeAll
   static void start() throws IOException {
@@ -49,7 +51,20 @@ class EtcdFaultsIT {
     fleet = new StoreFleet(serf, programs, temp, "--config-sync-max=5s");
     nodes = fleet.start("a", "b");
     coordinator = fleet.coordinator("w1");
-    first = watch(coordinator);
+  }
+
+  /** Leaves etcd running and no watcher, even if the test failed in the middle of a fault. */
+  @AfterEach
+  void restore() {
+    for (PackagedProgram watcher : started) {
+      watcher.process().destroyForcibly();
+      int unused = watcher.status();
+    }
+    if (etcd.isRunning()) {
+      etcd.resume();
+    } else {
+      etcd.restart();
+    }
   }
 
   @AfterAll
@@ -57,13 +72,27 @@ class EtcdFaultsIT {
     etcd.close();
   }
 
-  private static PackagedProgram watch(SerfNode node) {
-    return fleet.watch(node, "etcd", "--endpoints=" + etcd.endpoint());
+  private PackagedProgram watch(SerfNode node) {
+    PackagedProgram watcher = fleet.watch(node, "etcd", "--endpoints=" + etcd.endpoint());
+    started.add(watcher);
+    return watcher;
+  }
+
+  /** Returns the value of each key in etcd, including the keys of earlier tests. */
+  private static Map<String, String> valuesInEtcd() {
+    List<String> lines = etcd.ctl("get", "--prefix", "/p/").lines().toList();
+    Map<String, String> values = new TreeMap<>();
+    for (int i = 0; i < lines.size(); i += 2) {
+      values.put(lines.get(i).substring("/p/".length()), lines.get(i + 1));
+    }
+    return values;
   }
 
   private static void assertAllHold(EtcdPuts puts) {
-    VALUES.putAll(puts.finish(etcd));
-    fleet.awaitContents(VALUES);
+    Map<String, String> confirmed = puts.finish(etcd);
+    Map<String, String> expected = valuesInEtcd();
+    expected.putAll(confirmed);
+    fleet.awaitContents(expected);
     for (SerfNode node : nodes) {
       assertThat(new Remains(temp.resolve(node.name())).damage()).isEmpty();
     }
@@ -73,7 +102,7 @@ class EtcdFaultsIT {
   @Fault("SIGKILL of etcd")
   void allNodesGetTheLastValuesWhenEtcdIsKilled(Trial trial) {
     Random random = trial.random();
-    PackagedProgram watcher = first.awaitErr("following");
+    PackagedProgram watcher = watch(coordinator).awaitErr("following");
     int kills = trial.rounds(2, 15);
     try (EtcdPuts puts = EtcdPuts.into(etcd)) {
       for (int i = 0; i < kills; i++) {
@@ -94,7 +123,7 @@ class EtcdFaultsIT {
   @Fault("SIGSTOP of etcd")
   void allNodesGetTheLastValuesWhenEtcdIsStopped(Trial trial) {
     Random random = trial.random();
-    PackagedProgram watcher = first.awaitErr("following");
+    PackagedProgram watcher = watch(coordinator).awaitErr("following");
     int stops = trial.rounds(2, 10);
     try (EtcdPuts puts = EtcdPuts.into(etcd)) {
       for (int i = 0; i < stops; i++) {
@@ -120,7 +149,7 @@ class EtcdFaultsIT {
   void allNodesGetTheLastValuesWhenAWatcherIsKilled(Trial trial) {
     Random random = trial.random();
     SerfNode[] places = {coordinator, fleet.coordinator("w2")};
-    PackagedProgram[] watchers = {first.awaitErr("following"), watch(places[1])};
+    PackagedProgram[] watchers = {watch(coordinator).awaitErr("following"), watch(places[1])};
     int kills = trial.rounds(2, 25);
     try (EtcdPuts puts = EtcdPuts.into(etcd)) {
       for (int i = 0; i < kills; i++) {
@@ -136,9 +165,6 @@ class EtcdFaultsIT {
         assertThat(watcher.logged("ERROR")).isEmpty();
       }
       trial.report("%d kills, %d values put, every last one on every node", kills, puts.puts());
-    } finally {
-      first = watchers[0];
-      watchers[1].process().destroyForcibly();
     }
   }
 }
