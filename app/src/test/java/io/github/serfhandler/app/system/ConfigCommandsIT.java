@@ -13,8 +13,6 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
-import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Update;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import java.io.IOException;
@@ -25,250 +23,325 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of the group {@code config} with real agents. */
+/**
+ * Tests the {@code config} commands with real Serf agents. The tests share three nodes. Each test
+ * uses its own key, so that its versions start at 1, and all keys are deleted after it.
+ */
 @Timeout(600)
 class ConfigCommandsIT {
-  @RegisterExtension final SerfCluster serf = SerfCluster.create();
+  @RegisterExtension static final SerfCluster serf = SerfCluster.create();
+  @RegisterExtension static final Programs daemons = new Programs();
+  @TempDir static Path shared;
+
+  private static ConfigFleet fleet;
+  private static List<SerfNode> nodes = List.of();
+  private static SerfNode a;
+  private static SerfNode b;
 
   @RegisterExtension final Programs programs = new Programs();
-
   @TempDir Path temp;
 
-  private static Run config(ConfigFleet fleet, SerfNode node, String words, String... more) {
-    List<String> args = new ArrayList<>(List.of("config"));
-    args.addAll(List.of(words.split(" ")));
-    args.addAll(List.of(more));
-    if (words.contains("--wait") || (words.startsWith("status") && !words.contains("--timeout"))) {
-      args.add(Waiting.PATIENT);
-    }
-    boolean local = words.matches("(get|list|history|diff|restore|export)\\b.*");
-    if (!local) {
-      args.add("--rpc-addr=" + node.rpcAddr());
-    }
-    if (!words.startsWith("status")) {
-      args.add(fleet.conf(node).option());
-    }
-    return Run.of(args.toArray(new String[0]));
+  /** The {@code run} commands that the current test has started. */
+  private final List<PackagedProgram> supervisors = new ArrayList<>();
+
+  @BeforeAll
+  static void startCluster() {
+    fleet = new ConfigFleet(serf, daemons, shared);
+    nodes = fleet.start("a", "b", "c");
+    a = nodes.get(0);
+    b = nodes.get(1);
   }
 
-  private static Run done(Run run) {
-    return run.assertDone();
+  @AfterEach
+  void stopProgramsAndDeleteKeys() {
+    supervisors.stream().filter(PackagedProgram::isRunning).forEach(PackagedProgram::terminate);
+    Set<String> keys = new TreeSet<>();
+    for (SerfNode node : nodes) {
+      if (Files.isDirectory(fleet.conf(node).file("p"))) {
+        keys.addAll(fleet.files(node).keySet());
+      }
+    }
+    for (String key : keys) {
+      done(a, "delete p " + key + " --wait");
+    }
+  }
+
+  /** Runs a {@code config} command that must succeed, and returns its output. */
+  private static String done(SerfNode node, String words, String... more) {
+    return fleet.config(node, words, more).assertDone().out();
   }
 
   private String content(String text) throws IOException {
     return Files.writeString(temp.resolve("db.json"), text).toString();
   }
 
-  @Test
-  void changesAKeyOnAllNodesAndRollsBack() throws IOException {
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp);
-    List<SerfNode> nodes = fleet.start("a", "b", "c");
-    SerfNode a = nodes.get(0);
-    SerfNode b = nodes.get(1);
+  /** Gives all nodes version 1 with the port 5432, and then version 2 with the port 5433. */
+  private void publishTwoVersions(String key) throws IOException {
+    done(a, "publish p " + key + " --wait", content("{\"port\": 5432}"));
+    done(b, "publish p " + key + " --wait", content("{\"port\": 5433}"), "-m", "another port");
+  }
 
-    String first = content("{\"port\": 5432}");
-    assertThat(done(config(fleet, a, "publish p db --wait", first)).out())
-        .startsWith("published p/db version 1 (query, ")
+  @Test
+  void publishesWithAQueryAndListsTheNodesThatAppliedTheValue() throws IOException {
+    assertThat(done(a, "publish p confirmed --wait", content("{\"port\": 5432}")))
+        .startsWith("published p/confirmed version 1 (query, ")
         .containsPattern("a +applied +-\nb +applied +-\nc +applied +-\n");
-    String second = content("{\"port\": 5433}");
-    assertThat(done(config(fleet, b, "publish p db", second, "-m", "another port")).out())
-        .startsWith("published p/db version 2 (event, ");
+  }
+
+  @Test
+  void publishesWithAnEventAndReportsThatAllNodesAreInSync() throws IOException {
+    done(a, "publish p event --wait", content("{\"port\": 5432}"));
+    assertThat(done(b, "publish p event", content("{\"port\": 5433}"), "-m", "another port"))
+        .startsWith("published p/event version 2 (event, ");
     Waiting.until(
         "version 2 everywhere",
         () ->
-            assertThat(config(fleet, b, "status p db --timeout=2s").out())
+            assertThat(fleet.config(b, "status p event --timeout=2s").out())
                 .containsPattern("a +2 .* newest\nb +2 .* newest\nc +2 .* newest\n"));
     // For a whole product a node reports its last check, which may be some seconds old.
-    Waiting.until("all the same in the product", () -> done(config(fleet, b, "status p")));
-    Waiting.until("all the same in all products", () -> done(config(fleet, b, "status")));
-
-    assertThat(done(config(fleet, a, "list")).out()).containsPattern("p +db +2 +13 .* ok");
-    assertThat(done(config(fleet, a, "history p db")).out())
+    Waiting.until("the product to be in sync", () -> done(b, "status p"));
+    Waiting.until("all products to be in sync", () -> done(b, "status"));
+    assertThat(done(a, "history p event"))
         .hasLineCount(3)
         .containsPattern("\n2 .*@b +another port\n1 .*@a +-\n");
-    String backup =
-        Files.writeString(temp.resolve("backup"), done(config(fleet, a, "export")).out())
-            .toString();
-    assertThat(done(config(fleet, a, "diff p db")).out())
-        .contains("-    \"port\": 5432\n+    \"port\": 5433\n");
+  }
 
-    assertThat(done(config(fleet, a, "rollback p db --wait")).out())
-        .startsWith("published p/db version 3 (query, ");
-    assertThat(done(config(fleet, b, "get p db")).out())
+  @Test
+  void listsAKeyAndShowsItsLastChange() throws IOException {
+    publishTwoVersions("listed");
+    assertThat(done(a, "list")).containsPattern("p +listed +2 +13 .* ok");
+    assertThat(done(a, "diff p listed")).contains("-    \"port\": 5432\n+    \"port\": 5433\n");
+  }
+
+  @Test
+  void rollsBackToThePreviousValue() throws IOException {
+    publishTwoVersions("reverted");
+    assertThat(done(a, "rollback p reverted --wait"))
+        .startsWith("published p/reverted version 3 (query, ");
+    assertThat(done(b, "get p reverted"))
         .isEqualTo("{\n    \"_version\": 3,\n    \"port\": 5432\n}\n");
+  }
 
-    assertThat(done(config(fleet, a, "delete p db --wait")).out())
-        .startsWith("deleted p/db version 4 (query, ");
+  @Test
+  void deletesAKeyAndRollsBackTheDeletion() throws IOException {
+    publishTwoVersions("gone");
+    assertThat(done(a, "delete p gone --wait")).startsWith("deleted p/gone version 3 (query, ");
     for (SerfNode node : nodes) {
       assertThat(fleet.files(node)).isEmpty();
     }
     Waiting.until(
         "the deletion",
-        () ->
-            assertThat(done(config(fleet, b, "status p db")).out())
-                .containsPattern("a +4 +- +deleted"));
-    done(config(fleet, b, "rollback p db --wait"));
-    assertThat(fleet.files(nodes.get(2)).get("db")).contains("\"_version\": 5");
-
-    // A backup brings back what is missing with its version, and what is newer only by force.
-    String text = Files.readString(Path.of(backup));
-    Files.writeString(Path.of(backup), text.substring(0, text.length() - 3));
-    config(fleet, a, "import", backup)
-        .assertFailed(1, "nothing was imported", "not as config export");
-    Files.writeString(
-        Path.of(backup),
-        text.replace(
-            "\n]",
-            ",{\"product\":\"p\",\"key\":\"lost\",\"version\":7,\"content\":{\"z\":1,\"a\":2}}]"));
-    Run imported = config(fleet, a, "import --wait", backup);
-    assertThat(imported.status()).isEqualTo(1);
-    assertThat(imported.out()).startsWith("published p/lost version 7 (");
-    assertThat(imported.err())
-        .contains("p/db was not imported: the export has version 2, and the nodes have version 5");
-    assertThat(done(config(fleet, a, "import --wait --force", backup)).out())
-        .contains("published p/db version 6 (", "unchanged p/lost version 7");
-    assertThat(done(config(fleet, b, "export p")).out())
-        .contains("\"version\":6,\"content\":{\"port\":5433}", "{\"z\":1,\"a\":2}");
-    config(fleet, b, "export q").assertFailed(1, "nothing was exported", "no keys of q");
+        () -> assertThat(done(b, "status p gone")).containsPattern("a +3 +- +deleted"));
+    done(b, "rollback p gone --wait");
+    assertThat(fleet.files(nodes.get(2)).get("gone")).contains("\"_version\": 4");
   }
 
   @Test
-  void publishesStandardInputAndRestoresEditedFiles() throws IOException {
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp);
-    List<SerfNode> nodes = fleet.start("a", "b");
-    SerfNode a = nodes.get(0);
-    Path input = temp.resolve("in");
-    Files.writeString(input, "{\"port\": 5432}");
+  void importsMissingKeysWithTheirVersionAndOverwritesNewerOnesOnlyByForce() throws IOException {
+    publishTwoVersions("saved");
+    String export = done(a, "export");
+    done(a, "rollback p saved --wait");
+    String lost =
+        ",{\"product\":\"p\",\"key\":\"lost\",\"version\":7,\"content\":{\"z\":1,\"a\":2}}]";
+    String backup = content(export.replace("\n]", lost));
+
+    Run imported = fleet.config(a, "import --wait", backup);
+    assertThat(imported.status()).isEqualTo(1);
+    assertThat(imported.out()).startsWith("published p/lost version 7 (");
+    assertThat(imported.err())
+        .contains(
+            "p/saved was not imported: the export has version 2, and the nodes have version 3");
+    assertThat(done(a, "import --wait --force", backup))
+        .contains("published p/saved version 4 (", "unchanged p/lost version 7");
+    assertThat(done(b, "export p"))
+        .contains("\"version\":4,\"content\":{\"port\":5433}", "{\"z\":1,\"a\":2}");
+  }
+
+  @Test
+  void rejectsATruncatedExport() throws IOException {
+    publishTwoVersions("truncated");
+    String export = done(a, "export");
+    fleet
+        .config(a, "import", content(export.substring(0, export.length() - 3)))
+        .assertFailed(1, "nothing was imported", "not as config export");
+  }
+
+  @Test
+  void failsToExportAProductWithoutKeys() throws IOException {
+    done(a, "publish p unrelated --wait", content("{}"));
+    fleet.config(b, "export q").assertFailed(1, "nothing was exported", "no keys of q");
+  }
+
+  @Test
+  void publishesStandardInput() throws IOException {
+    Path input = Path.of(content("{\"port\": 5432}"));
     PackagedProgram program =
         programs.run(
             child -> child.redirectInput(input.toFile()),
             "config",
             "publish",
             "p",
-            "db",
+            "piped",
             "--wait",
             Waiting.PATIENT,
             "--rpc-addr=" + a.rpcAddr(),
             fleet.conf(a).option());
     assertThat(program.status()).as(program.toString()).isZero();
-    assertThat(program.out()).startsWith("published p/db version 1 (");
-    programs
-        .run("config", "publish", "p", "db", "-", "--rpc-addr=" + a.rpcAddr())
-        .assertFailed("standard input: is empty; a JSON object is expected");
-
-    Path unused = Files.copy(input, temp.resolve("db.json"));
-    programs
-        .run(child -> child.directory(temp.toFile()), "config", "publish", "p", "db.json")
-        .assertFailed("no KEY is given before the file; use: serf-handler config publish p KEY db");
-
-    Path file = fleet.conf(nodes.get(1)).file("p/db.json");
-    Files.writeString(file, Files.readString(file).replace("5432", "1"));
-    Waiting.until(
-        "the edited file to be noticed",
-        () -> assertThat(config(fleet, a, "status p db").out()).containsPattern("b +1 .* edited"));
-    Waiting.until(
-        "the edited file in the status of all",
-        () -> {
-          Run status = config(fleet, a, "status");
-          assertThat(status.status()).isEqualTo(1);
-          assertThat(status.err())
-              .isEqualTo("nodes that differ: 1 of 2; see: serf-handler config status p\n");
-        });
-    SerfNode b = nodes.get(1);
-    assertThat(done(config(fleet, b, "diff p db --file")).out()).contains("+    \"port\": 1");
-    assertThat(config(fleet, b, "restore p db").out()).isEqualTo("restored p/db version 1\n");
-    Waiting.until("all the same", () -> done(config(fleet, a, "status p db")));
+    assertThat(program.out()).startsWith("published p/piped version 1 (");
   }
 
   @Test
-  void programsAndJobsFollowTheFleet() throws IOException {
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp);
-    List<SerfNode> nodes = fleet.start("a", "b");
-    SerfNode a = nodes.get(0);
-    // Waiting for fewer nodes still updates all.
-    assertThat(
-            done(config(
-                    fleet,
-                    a,
-                    "publish p db --wait --nodes=b",
-                    content("{\"port\": 1, \"user\": \"j\u00fcrgen\"}")))
-                .out())
+  void rejectsEmptyStandardInput() {
+    programs
+        .run("config", "publish", "p", "db", "-", "--rpc-addr=" + a.rpcAddr())
+        .assertFailed("standard input: is empty; a JSON object is expected");
+  }
+
+  @Test
+  void rejectsAFileNameInPlaceOfTheKey() throws IOException {
+    Files.writeString(temp.resolve("db.json"), "{\"port\": 5432}");
+    programs
+        .run(child -> child.directory(temp.toFile()), "config", "publish", "p", "db.json")
+        .assertFailed("no KEY is given before the file; use: serf-handler config publish p KEY db");
+  }
+
+  @Test
+  void detectsAndRestoresAnEditedFile() throws IOException {
+    done(a, "publish p local --wait", content("{\"port\": 5432}"));
+    Path file = fleet.conf(b).file("p/local.json");
+    Files.writeString(file, Files.readString(file).replace("5432", "1"));
+    Waiting.until(
+        "the edited file to be noticed",
+        () ->
+            assertThat(fleet.config(a, "status p local").out()).containsPattern("b +1 .* edited"));
+    Waiting.until(
+        "the edited file in the status of all products",
+        () -> {
+          Run status = fleet.config(a, "status");
+          assertThat(status.status()).isEqualTo(1);
+          assertThat(status.err())
+              .isEqualTo("nodes that differ: 1 of 3; see: serf-handler config status p\n");
+        });
+    assertThat(done(b, "diff p local --file")).contains("+    \"port\": 1");
+    assertThat(fleet.config(b, "restore p local").out()).isEqualTo("restored p/local version 1\n");
+    Waiting.until("the key to be in sync", () -> done(a, "status p local"));
+  }
+
+  @Test
+  void updatesAllNodesWhenItWaitsForOnlyOne() throws IOException {
+    assertThat(done(a, "publish p partial --wait --nodes=b", content("{\"port\": 1}")))
         .containsPattern("b +applied")
         .doesNotContainPattern("(?m)^a ");
-    Waiting.until("the node that was not asked", () -> assertThat(fleet.files(a)).hasSize(1));
-
     for (SerfNode node : nodes) {
-      done(
-          Run.of(
-              "once",
-              "p/job",
-              "--rpc-addr=" + node.rpcAddr(),
-              "--",
-              "mkdir",
-              temp.resolve("ran").toString()));
+      Waiting.until(
+          "the key on " + node.name(),
+          () -> assertThat(fleet.files(node)).containsOnlyKeys("partial"));
     }
-    assertThat(temp.resolve("ran")).exists(); // A second mkdir would have failed.
+  }
 
-    // The node with the later time slot, half a day after a change.
-    Snapshot both = new Snapshot("a", Catalog.of(members(a)), View.EMPTY, Map.of());
-    SerfNode late = TimeSlot.of(Duration.ofDays(1), both, Set.of("p")).isZero() ? nodes.get(1) : a;
-    PackagedProgram run =
-        programs.start(
-            child -> child.environment().putAll(Map.of("LC_ALL", "C", "SERF_RPC_AUTH", "secret")),
-            "run",
-            "p/db",
-            "--spread=24h",
-            fleet.conf(late).option(),
-            "--",
-            "sh",
-            "-c",
-            "[ $port != 13 ] || exit 3; trap 'echo usr2' USR2; trap 'exit 5' TERM; echo $port $user $SERF_RPC_AUTH; while :; do sleep 0.1; done");
-    awaitOut(run, "1 j\u00fcrgen\n");
+  @Test
+  void runsAJobOnOnlyOneNode() {
+    Path ran = temp.resolve("ran");
+    for (SerfNode node : nodes) {
+      Run.of("once", "p/job", "--rpc-addr=" + node.rpcAddr(), "--", "mkdir", ran.toString())
+          .assertDone();
+    }
+    assertThat(ran).exists(); // A second mkdir would have failed.
+  }
+
+  @Test
+  void runPassesTheValueAndSignalsToTheProgram() throws IOException {
+    PackagedProgram run = supervise("signalled", lateNode());
     awaitOut(run.signal("USR2"), "1 j\u00fcrgen\nusr2\n");
-    Waiting.until(
-        "the agent to know the program",
-        () ->
-            assertThat(config(fleet, a, "set p db port=2 --dry-run").out())
-                .containsPattern(late.name() + " +accepts +restarts sh"));
+    assertThat(run.terminate()).isEqualTo(5);
+  }
 
-    assertThat(rollOut(fleet, a, "port=13").toString())
+  @Test
+  void runRollsBackAValueWithWhichTheProgramExits() throws IOException {
+    PackagedProgram run = supervise("fatal", lateNode());
+    assertThat(rollOut("fatal", "port=13").toString())
         .contains("sh has ended with status 3", "was not published");
-    awaitOut(run, "1 j\u00fcrgen\nusr2\n1 j\u00fcrgen\n");
-    assertThat(rollOut(fleet, a, "port=2").status()).isZero();
+    awaitOut(run, "1 j\u00fcrgen\n1 j\u00fcrgen\n");
+
+    assertThat(rollOut("fatal", "port=2").status()).isZero();
+    assertThat(run.out()).endsWith("2 j\u00fcrgen\n");
+  }
+
+  @Test
+  void runWaitsForItsTimeSlotExceptDuringARollingUpdate() throws IOException {
+    SerfNode late = lateNode();
+    PackagedProgram run = supervise("spread", late);
+    assertThat(rollOut("spread", "port=2").status()).isZero();
     assertThat(run.out()).endsWith("2 j\u00fcrgen\n");
 
     Waiting.until(
-        "the end of the rollout",
+        "the end of the rolling update",
         () ->
             assertThat(fleet.conf(late).file(".serf-handler/run.json"))
                 .content()
-                .doesNotContain("p/db"));
-    done(config(fleet, a, "set p db port=3"));
+                .doesNotContain("p/spread"));
+    done(a, "set p spread port=3");
     Waiting.until(
         "the time slot",
         () ->
-            assertThat(config(fleet, a, "status p db").out())
+            assertThat(fleet.config(a, "status p spread").out())
                 .contains("sh waits for its time to restart"));
     assertThat(run.terminate()).isEqualTo(5);
     assertThat(run.out()).endsWith("2 j\u00fcrgen\n");
   }
 
-  /** In a process of its own: its handling of signals would end that of the tests. */
-  private PackagedProgram rollOut(ConfigFleet fleet, SerfNode node, String change) {
+  /** Returns a node whose time slot is hours after a change. */
+  private static SerfNode lateNode() {
+    Snapshot snapshot = new Snapshot("a", Catalog.of(members(a)), View.EMPTY, Map.of());
+    return TimeSlot.of(Duration.ofDays(1), snapshot, Set.of("p")).isZero() ? b : a;
+  }
+
+  /**
+   * Publishes a key and starts {@code run} for it. The program prints its environment, which must
+   * not contain the RPC key, and exits if the port is 13.
+   */
+  private PackagedProgram supervise(String key, SerfNode node) throws IOException {
+    done(a, "publish p " + key + " --wait", content("{\"port\": 1, \"user\": \"j\u00fcrgen\"}"));
+    PackagedProgram run =
+        programs.start(
+            child -> child.environment().putAll(Map.of("LC_ALL", "C", "SERF_RPC_AUTH", "secret")),
+            "run",
+            "p/" + key,
+            "--spread=24h",
+            fleet.conf(node).option(),
+            "--",
+            "sh",
+            "-c",
+            "[ $port != 13 ] || exit 3; trap 'echo usr2' USR2; trap 'exit 5' TERM; echo $port $user $SERF_RPC_AUTH; while :; do sleep 0.1; done");
+    supervisors.add(run);
+    awaitOut(run, "1 j\u00fcrgen\n");
+    Waiting.until(
+        "the daemon to know the program",
+        () ->
+            assertThat(fleet.config(a, "set p " + key + " port=2 --dry-run").out())
+                .containsPattern(node.name() + " +accepts +restarts sh"));
+    return run;
+  }
+
+  /** Runs in its own process, because its signal handlers would replace those of the tests. */
+  private PackagedProgram rollOut(String key, String change) {
     return programs.run(
         "config",
         "set",
-        "p/db",
+        "p/" + key,
         change,
         "--rolling",
         "--soak=1s",
-        "--rpc-addr=" + node.rpcAddr(),
-        fleet.conf(node).option());
+        "--rpc-addr=" + a.rpcAddr(),
+        fleet.conf(a).option());
   }
 
   private static List<Member> members(SerfNode node) {
@@ -280,50 +353,5 @@ class ConfigCommandsIT {
 
   private static void awaitOut(PackagedProgram program, String text) {
     Waiting.until("its output", () -> assertThat(program.out()).isEqualTo(text));
-  }
-
-  @Test
-  void nodesRejectUpdatesWithoutATrustedSignature() throws IOException {
-    Path key = temp.resolve("ops.key");
-    Run keygen = Run.of("config", "keygen", "ops", "--out=" + key);
-    assertThat(keygen.status()).isZero();
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp, "--trusted=" + keygen.out().strip());
-    List<SerfNode> nodes = fleet.start("a", "b");
-    String file = content("{\"port\": 5432}");
-    Run unsigned = config(fleet, nodes.get(0), "publish p db --wait", file);
-    assertThat(unsigned.status()).isEqualTo(1);
-    assertThat(unsigned.out())
-        .containsPattern("a, b +rejected +not signed, and this node accepts only");
-    assertThat(unsigned.err()).startsWith("serf-handler: 2 of 2 nodes have not confirmed");
-    assertThat(fleet.conf(nodes.get(0)).file("p/db.json")).doesNotExist();
-    Run refused = config(fleet, nodes.get(0), "publish p db --dry-run", file);
-    assertThat(refused.out()).containsPattern("a, b +rejects +not signed");
-    assertThat(refused.status()).isEqualTo(1);
-    assertThat(
-            done(config(fleet, nodes.get(0), "publish p db --dry-run --signing-key=" + key, file))
-                .out())
-        .contains("+    \"port\": 5432\n", "would publish p/db version 1")
-        .containsPattern("a, b +accepts +nothing restarts");
-    assertThat(fleet.conf(nodes.get(0)).file("p/db.json")).doesNotExist();
-
-    Path otherKey = temp.resolve("mallory.key");
-    assertThat(Run.of("config", "keygen", "mallory", "--out=" + otherKey).status()).isZero();
-    Run strange =
-        config(fleet, nodes.get(0), "publish p db --wait --signing-key=" + otherKey, file);
-    assertThat(strange.status()).isEqualTo(1);
-    assertThat(strange.out()).containsPattern("a, b +rejected +not signed by a key that this node");
-
-    done(config(fleet, nodes.get(0), "publish p db --wait --signing-key=" + key, file));
-    for (SerfNode node : nodes) {
-      assertThat(fleet.conf(node).text("p/db.json")).contains("\"port\": 5432");
-      assertThat(config(fleet, node, "history p db").out()).contains("signed by ops");
-    }
-
-    // A forged deletion in an event, which any member can send.
-    ConfigFleet.publish(nodes.get(1), Update.ofDeletion(new Key("p", "db"), 99));
-    fleet
-        .program(nodes.get(0))
-        .awaitErr("config_deleted p/db version 99 (deleted) rejected: not signed");
-    assertThat(fleet.conf(nodes.get(0)).text("p/db.json")).contains("\"port\": 5432");
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.config.Key;
@@ -81,6 +82,27 @@ public final class ConfigFleet {
 
   public ConfDir conf(SerfNode node) {
     return new ConfDir(temp.resolve(node.name()));
+  }
+
+  /**
+   * Runs {@code config WORDS MORE} in this process, with the options that select the node. A
+   * command that waits for other nodes gets a long timeout.
+   */
+  public Run config(SerfNode node, String words, String... more) {
+    List<String> args = new ArrayList<>(List.of("config"));
+    args.addAll(List.of(words.split(" ")));
+    args.addAll(List.of(more));
+    if (words.contains("--wait") || (words.startsWith("status") && !words.contains("--timeout"))) {
+      args.add(Waiting.PATIENT);
+    }
+    boolean local = words.matches("(get|list|history|diff|restore|export)\\b.*");
+    if (!local) {
+      args.add("--rpc-addr=" + node.rpcAddr());
+    }
+    if (!words.startsWith("status")) {
+      args.add(conf(node).option());
+    }
+    return Run.of(args.toArray(new String[0]));
   }
 
   /** Sends updates through a node's agent without a pause. */
