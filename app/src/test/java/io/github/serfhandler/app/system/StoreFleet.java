@@ -27,7 +27,10 @@ public final class StoreFleet {
   private final Programs programs;
   private final Path temp;
   private final ConfigFleet fleet;
+  private final Path watcherRoot;
+  private final String keyPrefix;
   private List<SerfNode> nodes = List.of();
+  private int views;
 
   /** Uses these options of {@code agent}; {@code HOST} is replaced by the node's address. */
   public StoreFleet(SerfCluster serf, Programs programs, Path temp, String... options) {
@@ -35,6 +38,36 @@ public final class StoreFleet {
     this.programs = programs;
     this.temp = temp;
     this.fleet = new ConfigFleet(serf, programs, temp, options);
+    this.watcherRoot = temp;
+    this.keyPrefix = "";
+  }
+
+  private StoreFleet(StoreFleet shared, Programs programs, Path watcherRoot, String keyPrefix) {
+    this.serf = shared.serf;
+    this.programs = programs;
+    this.temp = shared.temp;
+    this.fleet = shared.fleet;
+    this.watcherRoot = watcherRoot;
+    this.keyPrefix = keyPrefix;
+    this.nodes = shared.nodes;
+  }
+
+  /**
+   * Returns a view for one of several tests that share these nodes. The view sees only the keys
+   * that start with a prefix of its own; {@link #key} adds that prefix, and the other methods take
+   * and return names without it.
+   *
+   * @param programs runs the watchers of the test
+   * @param folder holds the state of these watchers, so that they start without any
+   */
+  public StoreFleet forTest(Programs programs, Path folder) {
+    views++;
+    return new StoreFleet(this, programs, folder, "t" + views + "-");
+  }
+
+  /** Returns the key that the configuration source must use for this name. */
+  public String key(String name) {
+    return keyPrefix + name;
   }
 
   /** Starts the nodes of the product. */
@@ -58,7 +91,7 @@ public final class StoreFleet {
     all.add("watch");
     all.addAll(List.of(args));
     all.add("--rpc-addr=" + node.rpcAddr());
-    all.add(conf(node).option());
+    all.add(new ConfDir(watcherRoot.resolve(node.name())).option());
     return programs.start(all.toArray(new String[0]));
   }
 
@@ -70,13 +103,17 @@ public final class StoreFleet {
   public Map<String, String> contents(SerfNode node) {
     Map<String, String> contents = new TreeMap<>();
     for (Map.Entry<String, String> file : fleet.files(node).entrySet()) {
-      contents.put(file.getKey(), content(file.getKey(), file.getValue()));
+      String key = file.getKey();
+      if (key.startsWith(keyPrefix)) {
+        contents.put(key.substring(keyPrefix.length()), content(key, file.getValue()));
+      }
     }
     return contents;
   }
 
   /** Returns the version of a key on a node. */
-  public long version(SerfNode node, String key) {
+  public long version(SerfNode node, String name) {
+    String key = key(name);
     return parsed(key, fleet.files(node).getOrDefault(key, "{\"_version\":0}")).version().number();
   }
 

@@ -18,92 +18,149 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a fleet that follows a directory. */
+/**
+ * Tests nodes that sync from a directory. The tests share the nodes, and each test has its own
+ * directory, keys and watchers.
+ */
 @Timeout(600)
 class WatchDirIT {
-  @RegisterExtension final SerfCluster serf = SerfCluster.create();
+  @RegisterExtension static final SerfCluster serf = SerfCluster.create();
+  @RegisterExtension static final Programs daemons = new Programs();
+  @TempDir static Path sharedTemp;
+
+  private static StoreFleet shared;
+  private static SerfNode a;
+  private static SerfNode coordinator;
 
   @RegisterExtension final Programs programs = new Programs();
-
   @TempDir Path temp;
 
+  private StoreFleet fleet;
+
+  @BeforeAll
+  static void startCluster() {
+    shared = new StoreFleet(serf, daemons, sharedTemp, "--config-sync-max=10s");
+    a = shared.start("a", "b").get(0);
+    coordinator = shared.coordinator("w");
+  }
+
+  @BeforeEach
+  void createView() {
+    fleet = shared.forTest(programs, temp);
+  }
+
+  private Path file(String name) {
+    return temp.resolve("tree/p").resolve(fleet.key(name));
+  }
+
   private void write(String name, String text) throws IOException {
-    Path file = temp.resolve("tree/p").resolve(name);
+    Path file = file(name);
     Files.createDirectories(file.getParent());
     Path newFile = Files.writeString(file.resolveSibling("." + name + ".new"), text);
     Path unused = Files.move(newFile, file, StandardCopyOption.ATOMIC_MOVE);
   }
 
+  private PackagedProgram watch() {
+    return fleet.watch(coordinator, "dir", temp.resolve("tree").toString(), "--deletes=on");
+  }
+
+  /** Starts a watcher, and waits until all nodes have version 1 of the only key. */
+  private PackagedProgram watchOneKey() throws IOException {
+    write("db.json", "{\"n\":1}");
+    PackagedProgram watcher = watch();
+    fleet.awaitContents(Map.of("db", "{\"n\":1}"));
+    return watcher;
+  }
+
   @Test
-  void publishesAllChangesAndContinuesAfterARestartOrOnAnotherNode() throws IOException {
-    StoreFleet fleet = new StoreFleet(serf, programs, temp, "--config-sync-max=10s");
-    List<SerfNode> nodes = fleet.start("a", "b");
-    SerfNode coordinator = fleet.coordinator("w");
-    Map<String, String> expected = new TreeMap<>();
+  void publishesJsonAndYamlFilesAndWarnsAboutAnUnknownProduct() throws IOException {
     write("db.json", "{\"n\":1}");
     write("limits.yml", "rate: 5\nhosts: [a, b]\n");
-    expected.put("db", "{\"n\":1}");
-    expected.put("limits", "{\"rate\":5,\"hosts\":[\"a\",\"b\"]}");
-    String tree = temp.resolve("tree").toString();
-    Path misspelt = Files.createDirectories(temp.resolve("tree/pp")).resolve("db.json");
-    Files.writeString(misspelt, "{}");
-    PackagedProgram watcher = fleet.watch(coordinator, "dir", tree, "--deletes=on");
-    fleet.awaitContents(expected);
+    Files.writeString(Files.createDirectories(temp.resolve("tree/pp")).resolve("db.json"), "{}");
+    PackagedProgram watcher = watch();
+    fleet.awaitContents(
+        Map.of("db", "{\"n\":1}", "limits", "{\"rate\":5,\"hosts\":[\"a\",\"b\"]}"));
     watcher.awaitErr("no node belongs to the product pp, so no node has its keys; check the name");
-    assertThat(fleet.version(nodes.get(0), "db")).isEqualTo(1);
+    assertThat(fleet.version(a, "db")).isEqualTo(1);
+  }
 
-    // The watcher answers for the node even if an agent runs there too.
-    QueryRequest question =
+  @Test
+  void respondsToStatusQueriesForItsNode() throws IOException {
+    PackagedProgram unused = watchOneKey();
+    QueryRequest query =
         QueryRequest.builder("config_status")
             .filterNodes(List.of("w"))
             .timeout(Duration.ofSeconds(30))
             .build();
     SerfClientOptions options = SerfClientOptions.builder().address(coordinator.rpc()).build();
     try (SerfClient client = SerfClient.open(options)) {
-      assertThat(client.query(question).answers()).containsKey("w");
+      assertThat(client.query(query).answers()).containsKey("w");
     }
+  }
 
+  @Test
+  void publishesChangesAndSkipsAnInvalidFileWithoutLoggingItsContent() throws IOException {
+    PackagedProgram watcher = watchOneKey();
     write("db.json", "{\"n\":2}");
-    expected.put("db", "{\"n\":2}");
     write("bad.json", "{\"secret\":");
     write("new.json", "{}");
-    expected.put("new", "{}");
-    fleet.awaitContents(expected);
-    watcher.awaitErr("p/bad is left out: not JSON");
+    fleet.awaitContents(Map.of("db", "{\"n\":2}", "new", "{}"));
+    watcher.awaitErr("p/" + fleet.key("bad") + " is left out: not JSON");
     assertThat(watcher.err()).doesNotContain("secret");
+    assertThat(fleet.version(a, "db")).isEqualTo(2);
+  }
 
-    watcher.signal("KILL");
-    assertThat(watcher.status()).isEqualTo(137);
-    write("db.json", "{\"n\":3}");
-    expected.put("db", "{\"n\":3}");
-    Files.delete(temp.resolve("tree/p/new.json"));
-    expected.remove("new");
-    PackagedProgram again = fleet.watch(coordinator, "dir", tree, "--deletes=on");
-    fleet.awaitContents(expected);
-    assertThat(fleet.version(nodes.get(0), "db")).isEqualTo(3);
+  @Test
+  void publishesTheChangesThatItMissedAfterItWasKilled() throws IOException {
+    PackagedProgram watcher = watchOneKey();
+    write("new.json", "{}");
+    fleet.awaitContents(Map.of("db", "{\"n\":1}", "new", "{}"));
+    assertThat(watcher.signal("KILL").status()).isEqualTo(137);
 
-    // A missing directory does not count as an empty one.
-    Path unused = Files.move(temp.resolve("tree"), temp.resolve("away"));
-    again.awaitErr("trying again");
-    unused = Files.move(temp.resolve("away"), temp.resolve("tree"));
-    write("db.json", "{\"n\":4}");
-    expected.put("db", "{\"n\":4}");
-    fleet.awaitContents(expected);
-    assertThat(fleet.version(nodes.get(0), "db")).isEqualTo(4);
-    assertThat(again.terminate()).isZero();
+    write("db.json", "{\"n\":2}");
+    Files.delete(file("new.json"));
+    PackagedProgram unused = watch();
+    fleet.awaitContents(Map.of("db", "{\"n\":2}"));
+    assertThat(fleet.version(a, "db")).isEqualTo(2);
+  }
 
-    // Another node without any state takes over with a newer directory.
+  @Test
+  void doesNotTreatAMissingDirectoryAsEmpty() throws IOException {
+    write("untouched.json", "{}");
+    write("db.json", "{\"n\":1}");
+    PackagedProgram watcher = watch();
+    fleet.awaitContents(Map.of("db", "{\"n\":1}", "untouched", "{}"));
+
+    Path moved = Files.move(temp.resolve("tree"), temp.resolve("moved"));
+    watcher.awaitErr("trying again");
+    Path unused = Files.move(moved, temp.resolve("tree"));
+    write("db.json", "{\"n\":2}");
+    fleet.awaitContents(Map.of("db", "{\"n\":2}", "untouched", "{}"));
+    assertThat(fleet.version(a, "db")).isEqualTo(2);
+  }
+
+  @Test
+  void aWatcherWithoutStateContinuesWithHigherVersions() throws IOException {
+    PackagedProgram watcher = watchOneKey();
+    for (int n = 2; n <= 4; n++) {
+      write("db.json", "{\"n\":" + n + "}");
+      fleet.awaitContents(Map.of("db", "{\"n\":" + n + "}"));
+    }
+    assertThat(fleet.version(a, "db")).isEqualTo(4);
+    assertThat(watcher.terminate()).isZero();
+
     write("db.json", "{\"n\":\"newer\"}");
-    expected.put("db", "{\"n\":\"newer\"}");
-    PackagedProgram ignored = fleet.watch(fleet.coordinator("w2"), "dir", tree);
-    fleet.awaitContents(expected);
-    assertThat(fleet.version(nodes.get(0), "db")).isGreaterThan(4);
+    PackagedProgram unused =
+        fleet.watch(fleet.coordinator("w2"), "dir", temp.resolve("tree").toString());
+    fleet.awaitContents(Map.of("db", "{\"n\":\"newer\"}"));
+    assertThat(fleet.version(a, "db")).isGreaterThan(4);
   }
 
   @Test
@@ -123,8 +180,9 @@ class WatchDirIT {
   @Test
   void twoProcessesOfANodeAnnounceOnePeerPort() throws IOException {
     String secret = "--peer-secret=0123456789abcdef";
-    StoreFleet fleet = new StoreFleet(serf, programs, temp, secret, "--peer-listen=HOST:7947");
-    SerfNode node = fleet.start("a").get(0);
+    // This node has other options, and does not join the shared cluster.
+    fleet = new StoreFleet(serf, programs, temp, secret, "--peer-listen=HOST:7947");
+    SerfNode node = fleet.start("single").get(0);
     Waiting.until(
         "the tag", () -> assertThat(node.cli(List.of("members"))).contains("config_peer=7947"));
     write("db.json", "{\"n\":1}");
