@@ -40,84 +40,15 @@ class WatchEtcdIT {
   @TempDir Path temp;
 
   private EtcdNode etcd;
-  private StoreFleet fleet;
 
   @BeforeEach
   void start() throws IOException {
     etcd = EtcdNode.start(Files.createDirectory(temp.resolve("etcd")));
-    fleet = new StoreFleet(serf, programs, temp, "--config-sync-max=5s");
   }
 
   @AfterEach
   void stop() {
     etcd.close();
-  }
-
-  private PackagedProgram watch(SerfNode node, String... more) {
-    String[] args = new String[2 + more.length];
-    args[0] = "etcd";
-    args[1] = "--endpoints=" + etcd.endpoint();
-    System.arraycopy(more, 0, args, 2, more.length);
-    return fleet.watch(node, args);
-  }
-
-  private void put(Map<String, String> expected, String key, String json) {
-    etcd.put("/p/" + key, json);
-    expected.put(key, json);
-  }
-
-  @Test
-  void publishesAllChangesWhenEtcdOrWatchersRestart() throws IOException, InterruptedException {
-    List<SerfNode> nodes = fleet.start("a", "b");
-    SerfNode one = fleet.coordinator("w1");
-    SerfNode two = fleet.coordinator("w2");
-    Map<String, String> expected = new TreeMap<>();
-    // More keys than are sent one by one.
-    for (int i = 0; i < 120; i++) {
-      expected.put("key" + i, "{\"n\":" + i + "}");
-    }
-    putAll(expected);
-    PackagedProgram first = watch(one, "--deletes=on").awaitErr("following");
-    PackagedProgram second = watch(two, "--deletes=on").awaitErr("following");
-    for (int i = 0; i < 20; i++) {
-      put(expected, "key" + i % 7, "{\"m\":" + i + "}");
-    }
-    etcd.delete("/p/key9");
-    expected.remove("key9");
-    fleet.awaitContents(expected);
-    long version = fleet.version(nodes.get(0), "key5");
-    assertThat(version).isLessThanOrEqualTo(etcd.revision());
-
-    String unused = etcd.ctl("del", "--prefix", "/p/");
-    first.awaitErr("keys are gone at once");
-    second.awaitErr("keys are gone at once");
-    fleet.awaitContents(expected);
-    putAll(expected);
-
-    first.signal("KILL");
-    assertThat(first.status()).isEqualTo(137);
-    etcd.kill();
-    second.awaitErr("trying again");
-    etcd.restart();
-    put(expected, "key1", "{\"after\":\"a restart\"}");
-    etcd.delete("/p/key3");
-    expected.remove("key3");
-    etcd.compact();
-    first = watch(one, "--deletes=on").awaitErr("following");
-    fleet.awaitContents(expected);
-
-    etcd.rebuild();
-    put(expected, "key5", "{\"of\":\"the new etcd\"}");
-    fleet.awaitContents(expected);
-    assertThat(fleet.version(nodes.get(0), "key5")).isGreaterThan(version);
-    put(expected, "key5", "{\"and\":\"one more\"}");
-    fleet.awaitContents(expected);
-    second.awaitErr("the store was rebuilt");
-    for (PackagedProgram watcher : List.of(first, second)) {
-      assertThat(watcher.isRunning()).isTrue();
-      assertThat(watcher.err()).doesNotContain("ERROR");
-    }
-    assertThat(fleet.leftovers()).isZero();
   }
 
   private static List<String> leftOut(PackagedProgram agent) {
@@ -206,7 +137,7 @@ class WatchEtcdIT {
     for (int i = 0; i < keys; i++) {
       expected.put("key" + i, "{\"n\":" + i + "}");
     }
-    putAll(expected);
+    putAll(etcd, expected);
     long eventsBefore = eventTime(nodes.get(0));
     String[] args = {
       "etcd",
@@ -227,7 +158,8 @@ class WatchEtcdIT {
   }
 
   /** Puts values like {@code etcdctl put}, in transactions of 100. */
-  private void putAll(Map<String, String> contents) throws IOException, InterruptedException {
+  static void putAll(EtcdNode etcd, Map<String, String> contents)
+      throws IOException, InterruptedException {
     HttpClient http = HttpClient.newHttpClient();
     List<String> puts = new ArrayList<>();
     for (Map.Entry<String, String> entry : contents.entrySet()) {
@@ -238,13 +170,14 @@ class WatchEtcdIT {
               + base64(entry.getValue())
               + "\"}}");
       if (puts.size() == 100) {
-        send(http, puts);
+        send(etcd, http, puts);
       }
     }
-    send(http, puts);
+    send(etcd, http, puts);
   }
 
-  private void send(HttpClient http, List<String> puts) throws IOException, InterruptedException {
+  private static void send(EtcdNode etcd, HttpClient http, List<String> puts)
+      throws IOException, InterruptedException {
     String body = "{\"success\":[" + String.join(",", puts) + "]}";
     HttpRequest request =
         HttpRequest.newBuilder(etcd.endpoint().resolve("/v3/kv/txn"))
