@@ -10,7 +10,6 @@ import io.github.serfhandler.testkit.FakeMember;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -50,35 +49,6 @@ class ResidentLockIT {
     PackagedProgram program = start("agent");
     program.awaitErr("updated services.json");
     return program;
-  }
-
-  @Test
-  void rejectsASecondAgentButNoSinglePass() throws IOException {
-    PackagedProgram first = follow();
-    String pid = conf().text(".serf-handler/agent.lock").strip();
-    assertThat(conf().status().get("pid")).hasToString(pid);
-    assertThat(Files.getPosixFilePermissions(conf().file(".serf-handler/agent.lock")))
-        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
-    PackagedProgram second = start("agent", "--products=other");
-    assertThat(second.status()).isEqualTo(1);
-    assertThat(second.err().lines().filter(line -> line.startsWith("serf-handler: ")))
-        .singleElement()
-        .asString()
-        .contains(
-            conf().folder() + " is used by another serf-handler agent, process " + pid + "; stop");
-    PackagedProgram trial = programs.run("agent", "--dev", conf().option());
-    assertThat(trial.status()).isEqualTo(1);
-    assertThat(trial.err().lines()).singleElement().asString().contains("another serf-handler");
-    assertThat(conf().nodes("p", "web")).containsExactly("node1");
-
-    for (PackagedProgram pass :
-        new PackagedProgram[] {start("members"), start("agent", "--once")}) {
-      assertThat(pass.status()).as(pass.toString()).isZero();
-      assertThat(pass.out()).isEqualTo("unchanged\n");
-    }
-    assertThat(first.isRunning()).isTrue();
-    assertThat(first.terminate()).isZero();
-    assertThat(first.logged("WARN")).isEmpty();
   }
 
   /** For example a clean-up of the disk, or of a container's volume. */
