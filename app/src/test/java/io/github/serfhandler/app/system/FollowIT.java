@@ -11,31 +11,85 @@ import io.github.serfhandler.testkit.SerfOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests {@code agent} with real agents whose cluster changes. */
+/**
+ * Tests {@code agent} with real Serf agents whose cluster changes. The tests share four nodes and a
+ * daemon on the first node. A test that stops or breaks a daemon starts its own.
+ */
 @Timeout(600)
 class FollowIT {
   @RegisterExtension static final SerfCluster SERF = SerfCluster.create();
 
-  @RegisterExtension final Programs programs = new Programs();
-
-  @TempDir Path temp;
+  @RegisterExtension static final Programs sharedPrograms = new Programs();
+  @TempDir static Path sharedTemp;
 
   private static List<SerfNode> nodes = List.of();
+  private static ConfDir shared;
+  private static PackagedProgram daemon;
 
-  /** Four permanent nodes; tests add others and remove them again. */
+  @RegisterExtension final Programs programs = new Programs();
+  @TempDir Path temp;
+
+  /** The nodes that the current test has added. */
+  private final List<SerfNode> added = new ArrayList<>();
+
+  /** The length of the log of the shared daemon when the current test started. */
+  private int logStart;
+
   @BeforeAll
-  static void startAgents() {
+  static void startCluster() {
     nodes = SERF.startJoined(IntStream.rangeClosed(1, 4).mapToObj(i -> node("node" + i)).toList());
+    shared = new ConfDir(sharedTemp);
+    daemon = sharedPrograms.start(arguments("agent", nodes.get(0), shared));
+    awaitPermanentNodes(shared);
+  }
+
+  @BeforeEach
+  void markLog() {
+    logStart = daemon.err().length();
+  }
+
+  @AfterEach
+  void removeAddedNodes() {
+    for (SerfNode node : added) {
+      if (node.isRunning()) {
+        node.leave();
+        nodes.forEach(permanent -> permanent.awaitStatus(node, "left"));
+      }
+    }
+    awaitPermanentNodes(shared);
+  }
+
+  private SerfNode join(SerfOptions options) {
+    SerfNode node = SERF.start(options);
+    added.add(node);
+    node.join(nodes.get(1));
+    return node;
+  }
+
+  private static void awaitPermanentNodes(ConfDir conf) {
+    conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
+    conf.awaitText(nodes.get(3).host());
+    conf.awaitStatus("state", "following");
+  }
+
+  /** Returns the lines of this level that the shared daemon has logged during the current test. */
+  private List<String> logged(String level) {
+    return daemon.err().substring(logStart).lines().filter(l -> l.contains("Z " + level)).toList();
   }
 
   private static SerfOptions node(String name) {
@@ -60,113 +114,126 @@ class FollowIT {
   }
 
   @Test
-  void writesTheSameFilesOnEveryNodeAndKeepsThemAfterASignal() throws IOException {
-    ConfDir conf = conf("conf");
-    ConfDir second = conf("second");
-    PackagedProgram program = follow(nodes.get(0), conf);
-    PackagedProgram other = follow(nodes.get(3), second);
-    conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
-    conf.awaitText(nodes.get(3).host());
-    conf.awaitStatus("state", "following");
-    conf.awaitStatus("agentName", "node1");
-    program
+  void reportsItsSerfAgentAndItsFiles() {
+    shared.awaitStatus("agentName", "node1");
+    daemon
         .awaitErr(nodes.get(0).rpcAddr())
-        .awaitErr(conf.folder().toString())
+        .awaitErr(shared.folder().toString())
         .awaitErr("services.json");
-    assertThat(program.out()).isEmpty();
+    assertThat(daemon.out()).isEmpty();
+  }
 
-    second.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
-    second.awaitText(nodes.get(0).host());
-    second.awaitStatus("state", "following");
-    Waiting.until("the same files", () -> assertThat(conf.texts()).isEqualTo(second.texts()));
-    assertStops(other, "INT", second);
+  @Test
+  void writesTheSameFilesOnEveryNode() {
+    ConfDir conf = conf("conf");
+    PackagedProgram other = follow(nodes.get(3), conf);
+    awaitPermanentNodes(conf);
+    conf.awaitText(nodes.get(0).host());
+    Waiting.until("the same files", () -> assertThat(conf.texts()).isEqualTo(shared.texts()));
     assertThat(other.logged("WARN")).isEmpty();
-    assertThat(program.logged("WARN")).isEmpty();
+    assertThat(logged("WARN")).isEmpty();
+  }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"INT", "TERM"})
+  void keepsItsFilesWhenASignalStopsIt(String signal) {
+    ConfDir conf = conf("conf");
+    PackagedProgram program = follow(nodes.get(0), conf);
+    awaitPermanentNodes(conf);
+    assertThat(program.signal(signal).status()).isZero();
+    assertThat(program.err()).endsWith("stopped; files are kept\n");
+    assertThat(conf.status().get("state")).isEqualTo("stopped");
+    assertThat(conf.nodes("p", "web")).hasSize(4);
+    assertThat(program.logged("WARN")).isEmpty();
+  }
+
+  @Test
+  void restoresDeletedAndEditedFiles() throws IOException {
+    ConfDir conf = conf("conf");
+    follow(nodes.get(0), conf);
+    awaitPermanentNodes(conf);
     Map<String, String> before = conf.texts();
     Files.delete(conf.file("services.json"));
     Files.writeString(conf.file("fakedhosts.txt"), "127.0.0.1\tsomething else\n");
     Waiting.until("the restored files", () -> assertThat(conf.texts()).isEqualTo(before));
   }
 
-  private static void assertStops(PackagedProgram program, String signal, ConfDir conf) {
-    assertThat(program.signal(signal).status()).as(signal).isZero();
-    assertThat(program.err()).endsWith("stopped; files are kept\n");
-    assertThat(conf.status().get("state")).isEqualTo("stopped");
-    assertThat(conf.nodes("p", "web")).hasSize(4);
-  }
-
   @Test
-  void updatesFilesWhenNodesJoinLeaveOrChangeTheirTags() {
-    ConfDir conf = conf("conf");
-    PackagedProgram program = follow(nodes.get(0), conf);
-    conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
-    SerfNode joining = SERF.start(node("node10"));
-    joining.join(nodes.get(1));
-    conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4", "node10");
+  void addsAJoiningNodeAndRemovesItAtOnceWhenItLeaves() {
+    Object holds = shared.status().get("holds");
+    SerfNode joining = join(node("node10"));
+    shared.awaitNodes("p", "web", "node1", "node2", "node3", "node4", "node10");
     joining.leave();
-    conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
-    assertThat(conf.status().get("holds")).isEqualTo(0);
-    assertThat(program.logged("WARN")).isEmpty();
-
-    nodes.get(0).setTag("svc", "p/web:80,p/here:81");
-    conf.awaitNodes("p", "here", "node1");
-    nodes.get(2).setTag("svc", "p/web:80,p/there:82");
-    conf.awaitNodes("p", "there", "node3");
-    nodes.get(0).setTags(Map.of("products", "q", "svc", "p/web:80"));
-    Waiting.until(
-        "the other product", () -> assertThat(conf.text("services.json")).contains("\"q\": {}"));
-    assertThat(conf.text("services.json")).doesNotContain("\"p\"");
-    nodes.get(0).setTag("products", "p");
-    nodes.get(2).setTag("svc", "p/web:80");
-    conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
-    conf.awaitNodes("p", "there");
-    assertThat(program.logged("ERROR")).isEmpty();
+    shared.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
+    assertThat(shared.status().get("holds")).isNotNull().isEqualTo(holds);
+    assertThat(logged("WARN")).isEmpty();
+    assertThat(logged("ERROR")).isEmpty();
   }
 
   @Test
-  void removesAKilledNodeAndStopsAtSigterm() {
-    SerfNode killed = SERF.start(node("node11"));
-    killed.join(nodes.get(1));
-    ConfDir conf = conf("conf");
-    PackagedProgram program = follow(nodes.get(0), conf);
-    conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4", "node11");
+  void updatesFilesWhenTheServicesOfAnyNodeChange() {
+    try {
+      nodes.get(0).setTag("svc", "p/web:80,p/here:81");
+      shared.awaitNodes("p", "here", "node1");
+      nodes.get(2).setTag("svc", "p/web:80,p/there:82");
+      shared.awaitNodes("p", "there", "node3");
+    } finally {
+      nodes.get(0).setTag("svc", "p/web:80");
+      nodes.get(2).setTag("svc", "p/web:80");
+    }
+    shared.awaitNodes("p", "here");
+    shared.awaitNodes("p", "there");
+    assertThat(logged("ERROR")).isEmpty();
+  }
+
+  @Test
+  void updatesFilesWhenItsOwnProductsChange() {
+    try {
+      nodes.get(0).setTag("products", "q");
+      Waiting.until(
+          "the other product",
+          () -> assertThat(shared.text("services.json")).contains("\"q\": {}"));
+      assertThat(shared.text("services.json")).doesNotContain("\"p\"");
+    } finally {
+      nodes.get(0).setTag("products", "p");
+    }
+    shared.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
+    assertThat(logged("ERROR")).isEmpty();
+  }
+
+  @Test
+  void removesAKilledNode() {
+    SerfNode killed = join(node("node11"));
+    shared.awaitNodes("p", "web", "node1", "node2", "node3", "node4", "node11");
     killed.kill();
     nodes.get(0).awaitStatus(killed, "failed");
-    conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
-    assertThat(conf.status().get("held")).isEqualTo(List.of());
-    assertStops(program, "TERM", conf);
-    assertThat(program.logged("WARN")).isEmpty();
+    shared.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
+    assertThat(shared.status().get("held")).isEqualTo(List.of());
+    assertThat(logged("WARN")).isEmpty();
   }
 
   @Test
   void skipsOnlyInstancesWithHostileTags() {
     SerfNode hostile =
-        SERF.start(
+        join(
             SerfOptions.named("node12")
                 .withTag("products", "p:../../etc:a*b:" + "x".repeat(64))
                 .withTag("role", "\u001b[2J\"; rm -rf / #\n")
                 .withTag("svc", "p/good:81,p/web:0,p/web:65536,p/../web:1,p/,/:/,p/web:80x"));
-    hostile.join(nodes.get(1));
-    ConfDir conf = conf("conf");
-    try {
-      PackagedProgram program = follow(nodes.get(0), conf);
-      conf.awaitNodes("p", "good", "node12");
-      conf.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
-      program.awaitErr("\"p/web:65536\"").awaitErr("\"p/../web:1\"").awaitErr("\"a*b\"");
-      assertThat(program.logged("WARN")).allMatch(line -> line.contains("node \"node12\""));
-      assertThat(program.err()).doesNotContain("\u001b");
-      // It requests products with invalid names, which affects only itself.
-      ConfDir itsOwn = conf("its-own");
-      follow(hostile, itsOwn);
-      itsOwn.awaitNodes("p", "good", "node12");
-      Waiting.until("its files", () -> assertThat(itsOwn.texts()).isEqualTo(conf.texts()));
-    } finally {
-      hostile.leave();
-    }
-    // Its bad tags are reported to later tests while it is a member.
-    nodes.get(0).awaitStatus(hostile, "left");
-    conf.awaitNodes("p", "good");
+    shared.awaitNodes("p", "good", "node12");
+    shared.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
+    daemon.awaitErr("\"p/web:65536\"").awaitErr("\"p/../web:1\"").awaitErr("\"a*b\"");
+    assertThat(logged("WARN")).allMatch(line -> line.contains("node \"node12\""));
+    assertThat(daemon.err()).doesNotContain("\u001b");
+    // It requests products with invalid names, which affects only itself.
+    ConfDir itsOwn = conf("its-own");
+    follow(hostile, itsOwn);
+    itsOwn.awaitNodes("p", "good", "node12");
+    Waiting.until("its files", () -> assertThat(itsOwn.texts()).isEqualTo(shared.texts()));
+
+    hostile.leave();
+    nodes.forEach(node -> node.awaitStatus(hostile, "left"));
+    shared.awaitNodes("p", "good");
   }
 
   @Test
