@@ -91,6 +91,16 @@ class WatchRollingIT {
     }
   }
 
+  /** Waits until the most recent run of the rule on each node has seen this value. */
+  private void awaitLastRun(int value) {
+    for (SerfNode node : nodes) {
+      Waiting.until(
+          "the last run on " + node.name(),
+          () ->
+              assertThat(directory(node).resolve("runs")).content().endsWith(": " + value + "\n"));
+    }
+  }
+
   /** Returns how often each node has changed. */
   private List<Integer> runs() throws IOException {
     List<Integer> runs = new ArrayList<>();
@@ -106,7 +116,7 @@ class WatchRollingIT {
   }
 
   @Test
-  void bringsGoodValuesToAllNodesAndBadOnesToOne() throws Exception {
+  void rollsOutAGoodValueOneNodeAtATime() throws Exception {
     write("{\"n\": 1}");
     PackagedProgram other = agent(nodes.get(1), "");
     PackagedProgram follower = follower(nodes.get(0));
@@ -117,18 +127,25 @@ class WatchRollingIT {
     awaitEverywhere("\"n\": 2");
     assertThat(follower.err() + other.err())
         .contains("before it is published, in turn 1", "before it is published, in turn 2");
+    awaitLastRun(2);
+    assertThat(runs()).contains(2);
+  }
+
+  @Test
+  void rollsBackABadValueAndDoesNotRetryItUntilItIsCorrected() throws Exception {
+    write("{\"n\": 1}");
+    PackagedProgram unused = agent(nodes.get(1), "");
+    PackagedProgram follower = follower(nodes.get(0));
+    awaitEverywhere("\"n\": 1");
+    awaitLastRun(1);
 
     write("{\"n\": \"bad\"}");
     String failure = "shop/db is left out: it failed on web";
     follower.awaitErr(failure);
-    awaitEverywhere("\"n\": 2");
-    for (SerfNode node : nodes) {
-      Waiting.until(
-          "the last run on " + node.name(),
-          () -> assertThat(Files.readString(directory(node).resolve("runs"))).endsWith(": 2\n"));
-    }
+    awaitEverywhere("\"n\": 1");
+    awaitLastRun(1);
     List<Integer> runs = runs();
-    assertThat(runs).as("one node had the bad value").containsOnlyOnce(2);
+    assertThat(runs).as("one node had the bad value").containsOnlyOnce(1);
     Waiting.until(
         "the problem",
         () ->
