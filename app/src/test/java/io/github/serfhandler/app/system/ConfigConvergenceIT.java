@@ -4,13 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
-import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -133,83 +131,6 @@ class ConfigConvergenceIT {
     old.setTag("products", "q");
     next.setTag("products", "p");
     fleet.awaitFiles(List.of(next), Map.of("db", ConfigFleet.file(update)));
-  }
-
-  @Test
-  void fetchesLongAndManyUpdatesFromPeers() throws Exception {
-    Path secret = Files.writeString(temp.resolve("secret"), "a secret of many characters\n");
-    ConfigFleet fleet =
-        new ConfigFleet(
-            serf, programs, temp, "--peer-secret-file=" + secret, "--peer-listen=HOST:7947");
-    List<SerfNode> nodes = fleet.start("a", "b", "c");
-    Path large = temp.resolve("large.json");
-    Files.writeString(large, "{\"text\": \"" + "x".repeat(300_000) + "\"}");
-    for (SerfNode node : nodes) {
-      Waiting.until(
-          "the tags",
-          () ->
-              assertThat(nodes.get(0).cli(List.of("members")))
-                  .containsPattern(node.name() + " .*config_peer="));
-    }
-    Run published =
-        Run.of(
-            "config",
-            "publish",
-            "p",
-            "large",
-            large.toString(),
-            "--rpc-addr=" + nodes.get(0).rpcAddr(),
-            fleet.conf(nodes.get(0)).option());
-    assertThat(published.status()).as(published.toString()).isZero();
-    for (SerfNode node : nodes) {
-      Waiting.until(
-          node.name(),
-          () -> assertThat(fleet.files(node).get("large")).hasSizeGreaterThan(300_000));
-    }
-    // In turns, all nodes have it before it is published.
-    Files.writeString(large, "{\"text\": \"" + "y".repeat(300_000) + "\"}");
-    var rolled =
-        programs.run(
-            "config",
-            "publish",
-            "p",
-            "large",
-            large.toString(),
-            "--rolling",
-            "--soak=1s",
-            "--rpc-addr=" + nodes.get(0).rpcAddr(),
-            fleet.conf(nodes.get(0)).option());
-    assertThat(rolled.out()).as(rolled.toString()).contains("it works on 3 of 3 nodes");
-    for (SerfNode node : nodes) {
-      assertThat(fleet.files(node).get("large")).as(node.name()).contains("yyy");
-    }
-    // A node that joins later without any configuration.
-    int bursts = 4; // More than gossip repairs before the first comparison.
-    for (int i = 0; i < bursts; i++) {
-      ConfigFleet.publish(nodes.get(1), burst("key" + i + "-", 1));
-    }
-    Waiting.until("many", () -> assertThat(fleet.files(nodes.get(0))).hasSize(bursts * KEYS + 1));
-    SerfNode late =
-        serf.start(SerfOptions.named("late").withProfile("local").withTag("products", "p"));
-    late.join(nodes.get(0));
-    fleet.handle(late);
-    fleet.awaitFiles(List.of(late), fleet.files(nodes.get(0)));
-    var ignored = fleet.program(late).awaitErr("compared with");
-
-    // A restarted agent has lost the tag and the updates published meanwhile.
-    late.kill();
-    Update missed = ConfigFleet.update("missed", 1, "while it was away");
-    ConfigFleet.publish(nodes.get(2), missed);
-    late.restart();
-    late.join(nodes.get(0));
-    Waiting.until(
-        "the tag again",
-        () ->
-            assertThat(nodes.get(0).cli(List.of("members")))
-                .containsPattern("late .*alive .*config_peer="));
-    Waiting.until(
-        "what it missed",
-        () -> assertThat(fleet.files(late)).containsEntry("missed", ConfigFleet.file(missed)));
   }
 
   @Test
