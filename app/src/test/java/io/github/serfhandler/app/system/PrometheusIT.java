@@ -23,6 +23,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -34,32 +36,33 @@ class PrometheusIT {
   private static final Pattern METRIC = Pattern.compile("serf_handler_[a-z_]+");
 
   @RegisterExtension static final SerfCluster SERF = SerfCluster.create();
-  @RegisterExtension final Programs programs = new Programs();
+  @RegisterExtension static final Programs programs = new Programs();
 
-  @TempDir Path temp;
+  @TempDir static Path temp;
 
-  private final int port = FreePort.find();
-  private final int prometheus = FreePort.find();
+  private static final int API_PORT = FreePort.find();
+  private static final int PROMETHEUS_PORT = FreePort.find();
 
-  @Test
-  void findsServicesAndReadsMetrics() throws Exception {
+  private static Process prometheus;
+
+  @BeforeAll
+  static void startDaemonAndPrometheus() throws IOException {
     // The service has the metrics port, so that Prometheus reads the metrics as those of a service.
     SerfNode node =
         SERF.start(
             SerfOptions.named("node1")
                 .withTag("products", "shop")
-                .withTag("svc", "shop/metrics:127.0.0.1:" + port));
+                .withTag("svc", "shop/metrics:127.0.0.1:" + API_PORT));
     Path token = temp.resolve("token");
     Files.writeString(token, "the token of the test\n");
-    Path file = temp.resolve("serf-handler.prom");
     var unused =
         programs.start(
             "agent",
             "--rpc-addr=" + node.rpcAddr(),
             "--conf-dir=" + temp.resolve("conf"),
-            "--api-listen=127.0.0.1:" + port,
+            "--api-listen=127.0.0.1:" + API_PORT,
             "--api-token-file=" + token,
-            "--metrics-file=" + file);
+            "--metrics-file=" + temp.resolve("serf-handler.prom"));
     Path config = temp.resolve("prometheus.yml");
     Files.writeString(
         config,
@@ -73,36 +76,65 @@ class PrometheusIT {
                 authorization: {type: Bearer, credentials_file: %s}
             authorization: {type: Bearer, credentials_file: %s}
         """
-            .formatted(port, token, token));
-    Process process =
+            .formatted(API_PORT, token, token));
+    prometheus =
         new ProcessBuilder(
                 "prometheus",
                 "--config.file=" + config,
                 "--storage.tsdb.path=" + temp.resolve("data"),
-                "--web.listen-address=127.0.0.1:" + prometheus)
+                "--web.listen-address=127.0.0.1:" + PROMETHEUS_PORT)
             .redirectErrorStream(true)
             .redirectOutput(temp.resolve("log").toFile())
             .start();
-    try {
-      Waiting.until(
-          "the metrics in Prometheus",
-          () ->
-              assertThat(query("serf_handler_config_keys"))
-                  .contains(
-                      "\"node\":\"node1\"", "\"service\":\"metrics\"", "\"product\":\"shop\""));
-      // It has no value for a moment when an answer takes longer than a second.
-      Waiting.until(
-          "the number of members",
-          () -> assertThat(query("serf_handler_members{status=\"alive\"}")).contains("\"1\""));
-      assertThat(names(Files.readString(Path.of("../docs/reference/metrics.md"))))
-          .containsAll(names(get(prometheus, "/api/v1/label/__name__/values").body()));
-    } finally {
-      process.destroyForcibly().waitFor();
-    }
+    Waiting.until(
+        "the daemon to be ready",
+        () -> assertThat(get(API_PORT, "/health/ready").statusCode()).isEqualTo(200));
+  }
 
-    assertThat(get(port, "/health/ready").body()).isEqualTo("ready\n");
-    assertThat(get(port, "/metrics").statusCode()).isEqualTo(403);
-    assertThat(file).content().contains("serf_handler_agent_up 1.0");
+  @AfterAll
+  static void stopPrometheus() throws InterruptedException {
+    if (prometheus != null) {
+      prometheus.destroyForcibly().waitFor();
+    }
+  }
+
+  @Test
+  void discoversAServiceWithItsLabels() {
+    Waiting.until(
+        "the metrics in Prometheus",
+        () ->
+            assertThat(query("serf_handler_config_keys"))
+                .contains("\"node\":\"node1\"", "\"service\":\"metrics\"", "\"product\":\"shop\""));
+  }
+
+  @Test
+  void scrapesOnlyDocumentedMetrics() throws IOException {
+    // The series is briefly absent if a scrape takes longer than a second.
+    Waiting.until(
+        "the number of members",
+        () -> assertThat(query("serf_handler_members{status=\"alive\"}")).contains("\"1\""));
+    Waiting.until(
+        "the configuration metrics",
+        () -> assertThat(scrapedNames()).contains("serf_handler_config_keys"));
+    assertThat(names(Files.readString(Path.of("../docs/reference/metrics.md"))))
+        .containsAll(scrapedNames());
+  }
+
+  @Test
+  void requiresTheTokenForMetricsButNotForReadiness() {
+    assertThat(get(API_PORT, "/health/ready").body()).isEqualTo("ready\n");
+    assertThat(get(API_PORT, "/metrics").statusCode()).isEqualTo(403);
+  }
+
+  @Test
+  void writesTheMetricsFile() {
+    Path file = temp.resolve("serf-handler.prom");
+    Waiting.until(
+        "the metrics file", () -> assertThat(file).content().contains("serf_handler_agent_up 1.0"));
+  }
+
+  private static Set<String> scrapedNames() {
+    return names(get(PROMETHEUS_PORT, "/api/v1/label/__name__/values").body());
   }
 
   private static Set<String> names(String text) {
@@ -114,9 +146,9 @@ class PrometheusIT {
     return names;
   }
 
-  private String query(String query) {
+  private static String query(String query) {
     String encoded = URLEncoder.encode(query, StandardCharsets.UTF_8);
-    return get(prometheus, "/api/v1/query?query=" + encoded).body();
+    return get(PROMETHEUS_PORT, "/api/v1/query?query=" + encoded).body();
   }
 
   private static HttpResponse<String> get(int port, String path) {
