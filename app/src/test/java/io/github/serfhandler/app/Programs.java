@@ -25,6 +25,7 @@ import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
 /**
@@ -36,6 +37,7 @@ public final class Programs
     implements BeforeAllCallback,
         AfterAllCallback,
         AfterEachCallback,
+        LifecycleMethodExecutionExceptionHandler,
         TestExecutionExceptionHandler {
   private static final Path JAR = Path.of("target", "serf-handler.jar").toAbsolutePath();
   private static final List<String> FLAGS =
@@ -277,6 +279,24 @@ public final class Programs
         new Outputs(
             started.stream().map(PackagedProgram::toString).collect(Collectors.joining("\n"))));
     throw thrown;
+  }
+
+  @Override
+  public void handleBeforeAllMethodExecutionException(ExtensionContext context, Throwable thrown)
+      throws Throwable {
+    handleTestExecutionException(context, thrown);
+  }
+
+  @Override
+  public void handleBeforeEachMethodExecutionException(ExtensionContext context, Throwable thrown)
+      throws Throwable {
+    handleTestExecutionException(context, thrown);
+  }
+
+  @Override
+  public void handleAfterEachMethodExecutionException(ExtensionContext context, Throwable thrown)
+      throws Throwable {
+    handleTestExecutionException(context, thrown);
   }
 
   /** Adds the outputs to the report of a failed test. */

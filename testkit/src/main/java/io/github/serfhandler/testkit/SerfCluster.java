@@ -21,6 +21,7 @@ import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
 /**
@@ -38,6 +39,7 @@ public final class SerfCluster
     implements BeforeAllCallback,
         AfterAllCallback,
         AfterEachCallback,
+        LifecycleMethodExecutionExceptionHandler,
         TestExecutionExceptionHandler,
         AutoCloseable {
 
@@ -166,6 +168,24 @@ public final class SerfCluster
       thrown.addSuppressed(new AgentLogs(logs()));
     }
     throw thrown;
+  }
+
+  @Override
+  public void handleBeforeAllMethodExecutionException(ExtensionContext context, Throwable thrown)
+      throws Throwable {
+    handleTestExecutionException(context, thrown);
+  }
+
+  @Override
+  public void handleBeforeEachMethodExecutionException(ExtensionContext context, Throwable thrown)
+      throws Throwable {
+    handleTestExecutionException(context, thrown);
+  }
+
+  @Override
+  public void handleAfterEachMethodExecutionException(ExtensionContext context, Throwable thrown)
+      throws Throwable {
+    handleTestExecutionException(context, thrown);
   }
 
   // Numbered, because a node's name may contain any characters.
