@@ -9,6 +9,7 @@ import io.github.serfhandler.client.internal.msgpack.MsgpackReader.MalformedExce
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.MsgpackValues;
 import io.github.serfhandler.testkit.Records;
+import io.github.serfhandler.testkit.TestSeed;
 import io.github.serfhandler.testkit.WireFormat;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
@@ -18,17 +19,17 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Feeds random, mutated and truncated frames to every decoder. Only {@link MalformedException} and
- * {@link EOFException} are allowed; a failure prints its seed. For a long run: {@code mvn -pl
- * client -am test -Dtest=DecoderFuzzTest -Dfuzz.tries=100000000
- * -Dsurefire.failIfNoSpecifiedTests=false}.
+ * {@link EOFException} are allowed; a failure prints its seed. For a long run: {@code ./test fuzz
+ * 100000000}.
  */
 class DecoderFuzzTest {
   private static final int TRIES = Integer.getInteger("fuzz.tries", 50_000);
-  private static final long SEED = Long.getLong("fuzz.seed", System.nanoTime());
+  private static final long SEED = TestSeed.get();
 
   private record Named(String name, Decoder<?> decoder) {}
 
@@ -44,6 +45,7 @@ class DecoderFuzzTest {
           new Named("coordinate", Replies::coordinate));
 
   @Test
+  @Tag("slow")
   void decodersThrowOnlyTheirOwnExceptions() throws IOException {
     SplittableRandom random = new SplittableRandom(SEED);
     List<byte[]> seeds = seeds();
@@ -59,7 +61,7 @@ class DecoderFuzzTest {
         refused++;
       } catch (RuntimeException | Error e) {
         throw new AssertionError(
-            named.name + " with -Dfuzz.seed=" + SEED + ", frame " + Arrays.toString(frame), e);
+            named.name + " with -Dtest.seed=" + SEED + ", frame " + Arrays.toString(frame), e);
       }
     }
     // Both must occur, otherwise the test proves nothing.

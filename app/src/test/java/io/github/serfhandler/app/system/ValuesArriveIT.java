@@ -12,6 +12,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.EtcdNode;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
+import io.github.serfhandler.testkit.TestSeed;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -64,7 +65,7 @@ class ValuesArriveIT {
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
 
-  private final long seed = System.nanoTime();
+  private final long seed = TestSeed.get();
   private final Random random = new Random(seed);
   private final Map<String, String> expected = new TreeMap<>();
   private String secretOption = "";
