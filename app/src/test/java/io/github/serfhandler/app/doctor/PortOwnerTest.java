@@ -51,7 +51,7 @@ class PortOwnerTest {
   /** After a backup was restored as root, the directory does not belong to the service. */
   @Test
   void knowsTheUserOfTheAgentWhoeverOwnsItsDirectory() throws IOException {
-    assumeTrue(FileRights.isRoot());
+    assumeTrue(FileRights.isRoot(), "only root can start a process as another user");
     int user = 65534;
     Process agent =
         new ProcessBuilder(

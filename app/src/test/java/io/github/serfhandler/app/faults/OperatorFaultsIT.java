@@ -23,7 +23,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * metrics of each machine must name it and nothing else, until it is mended. Each case leaves the
  * fleet as it was, and runs alone as well: {@code ./faults OperatorFaultsIT#namesAFullDisk}.
  */
-@EnabledIfSystemProperty(named = "faults", matches = "full")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class OperatorFaultsIT {
   private static final String WEB_SERVERS = "web1, web2, web3";
@@ -196,6 +194,7 @@ class OperatorFaultsIT {
 
   @Fault("serf-handler is stopped on a web server")
   @Order(1)
+  @FullRunOnly
   void namesAStoppedSerfHandler(Trial trial) {
     cause(
         trial,
@@ -241,6 +240,7 @@ class OperatorFaultsIT {
 
   @Fault("there is no network between the load balancer and one web server")
   @Order(3)
+  @FullRunOnly
   void namesACutBetweenTwoMachines(Trial trial) {
     Named reach =
         new Named(
@@ -259,6 +259,7 @@ class OperatorFaultsIT {
 
   @Fault("the application listens on 127.0.0.1 alone on one server")
   @Order(4)
+  @FullRunOnly
   void namesLoopbackOnOneServer(Trial trial) {
     cause(
         trial,
@@ -273,6 +274,7 @@ class OperatorFaultsIT {
 
   @Fault("the application listens on 127.0.0.1 alone on all servers")
   @Order(5)
+  @FullRunOnly
   void namesLoopbackOnAllServers(Trial trial) {
     cause(
         trial,
@@ -287,6 +289,7 @@ class OperatorFaultsIT {
 
   @Fault("a firewall closes the port of the application on all servers")
   @Order(18)
+  @FullRunOnly
   void namesAClosedPort(Trial trial) {
     cause(
         trial,
@@ -363,6 +366,7 @@ class OperatorFaultsIT {
 
   @Fault("a template has a mistake")
   @Order(9)
+  @FullRunOnly
   void namesAMistakeInATemplate(Trial trial) {
     cause(
         trial,
@@ -378,6 +382,7 @@ class OperatorFaultsIT {
 
   @Fault("etcd is away")
   @Order(10)
+  @FullRunOnly
   void namesAnEtcdThatIsAway(Trial trial) {
     cause(
         trial,
@@ -390,6 +395,7 @@ class OperatorFaultsIT {
 
   @Fault("one machine has another encrypt_key")
   @Order(11)
+  @FullRunOnly
   void namesAnotherEncryptKey(Trial trial) {
     cause(
         trial,
@@ -407,6 +413,7 @@ class OperatorFaultsIT {
 
   @Fault("two machines have one name")
   @Order(12)
+  @FullRunOnly
   void namesTwoMachinesWithOneName(Trial trial) {
     Host clone = fleet.spare();
     cause(
@@ -438,6 +445,7 @@ class OperatorFaultsIT {
 
   @Fault("Serf has another RPC key than serf-handler on one machine")
   @Order(13)
+  @FullRunOnly
   void namesAWrongRpcKey(Trial trial) {
     cause(
         trial,
@@ -454,6 +462,7 @@ class OperatorFaultsIT {
 
   @Fault("the certificate of the API has expired")
   @Order(14)
+  @FullRunOnly
   void namesAnExpiredCertificate(Trial trial) {
     String request =
         "openssl req -x509 -nodes -newkey rsa:2048 -days 30 -subj /CN=admin1 -keyout api.key -out api.pem";
@@ -498,6 +507,7 @@ class OperatorFaultsIT {
 
   @Fault("git cannot fetch")
   @Order(40)
+  @FullRunOnly
   void namesAFetchThatFails(Trial trial) {
     cause(
         trial,
@@ -523,6 +533,7 @@ class OperatorFaultsIT {
 
   @Fault("all instances are drained")
   @Order(17)
+  @FullRunOnly
   void namesThatAllInstancesAreDrained(Trial trial) {
     cause(
         trial,
@@ -558,6 +569,7 @@ class OperatorFaultsIT {
 
   @Fault("a machine starts, gets another name, and is taken away")
   @Order(20)
+  @FullRunOnly
   void isQuietWhileAMachineComesAndGoes(Trial trial) {
     Host host = fleet.spare();
     WebHost web = new WebHost(host);
@@ -606,6 +618,7 @@ class OperatorFaultsIT {
 
   @Fault("a version is deployed, and a value is published in turns")
   @Order(22)
+  @FullRunOnly
   void isQuietDuringChanges(Trial trial) {
     withoutAlarm(
         trial,
@@ -652,6 +665,7 @@ class OperatorFaultsIT {
 
   @Fault("a value in turns lets the application listen on loopback")
   @Order(30)
+  @FullRunOnly
   void takesBackAValueWithLoopback(Trial trial) {
     takesBack(trial, new Place("127.0.0.1:8080", "", 8080), "it works at localhost alone");
     new Reading().await();
@@ -659,6 +673,7 @@ class OperatorFaultsIT {
 
   @Fault("a value in turns moves it to a port that the firewall closes")
   @Order(31)
+  @FullRunOnly
   void takesBackAValueWithAClosedPort(Trial trial) {
     fleet.webs().forEach(web -> web.host().drop("ipproto tcp dport 8082"));
     try {
@@ -670,6 +685,7 @@ class OperatorFaultsIT {
 
   @Fault("a value in turns moves it to an address that only its own node reaches")
   @Order(32)
+  @FullRunOnly
   void takesBackAValueWithAPrivateAddress(Trial trial) {
     fleet.webs().forEach(web -> shell(web.host(), "ip addr add 172.17.0.2/32 dev lo"));
     moves(trial, new Place("172.17.0.2:8080", "172.17.0.2", 8080));

@@ -20,7 +20,6 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -100,7 +99,7 @@ class RoutineWorkIT {
 
   @Fault("serf-handler is restarted on all nodes at once")
   @Order(3)
-  @EnabledIfSystemProperty(named = "faults", matches = "full")
+  @FullRunOnly
   void losesNoRequestWhenAllSerfHandlersAreRestarted(Trial trial) {
     repeat(trial, 5, "restarts of all", RoutineWorkIT::restartAllSerfHandlers);
   }
@@ -214,7 +213,7 @@ class RoutineWorkIT {
 
   @Fault("a version is deployed that fails its health check")
   @Order(10)
-  @EnabledIfSystemProperty(named = "faults", matches = "full")
+  @FullRunOnly
   void stopsTheDeploymentOfAVersionThatFailsItsCheck(Trial trial) {
     deployBroken(trial, "500", "--timeout=60s"); // As on the page.
   }
@@ -237,7 +236,7 @@ class RoutineWorkIT {
 
   @Fault("a new version is deployed while Serf is down on a node")
   @Order(11)
-  @EnabledIfSystemProperty(named = "faults", matches = "full")
+  @FullRunOnly
   void deploysWhileSerfIsDown(Trial trial) {
     repeat(
         trial,
@@ -258,7 +257,7 @@ class RoutineWorkIT {
 
   @Fault("a host with two of three web servers is powered off")
   @Order(12)
-  @EnabledIfSystemProperty(named = "faults", matches = "full")
+  @FullRunOnly
   void losesOnlyRequestsToADeadHost(Trial trial) {
     powerOff(trial, false);
   }
@@ -313,11 +312,10 @@ class RoutineWorkIT {
 
   @Fault("HAProxy is reloaded while a drained web server is down")
   @Order(20)
-  @EnabledIfSystemProperty(named = "faults", matches = "full")
   void usesNoStoppedServerAfterAReload(Trial trial) {
     repeat(
         trial,
-        3,
+        trial.rounds(1, 3),
         "reloads",
         () -> {
           WebHost web = fleet.webs().get(0);
@@ -330,11 +328,10 @@ class RoutineWorkIT {
 
   @Fault("all web servers move to another port at once")
   @Order(21)
-  @EnabledIfSystemProperty(named = "faults", matches = "full")
   void losesNoRequestWhenAllInstancesAreReplaced(Trial trial) {
     repeat(
         trial,
-        3,
+        trial.rounds(1, 3),
         "moves there and back",
         () -> {
           for (int port : new int[] {WebHost.OTHER_PORT, WebHost.PORT}) {
@@ -347,7 +344,7 @@ class RoutineWorkIT {
 
   @Fault("a machine comes back with another address")
   @Order(22)
-  @EnabledIfSystemProperty(named = "faults", matches = "full")
+  @FullRunOnly
   void losesNoRequestWhenAMachineChangesItsAddress(Trial trial) {
     repeat(
         trial,
@@ -373,11 +370,10 @@ class RoutineWorkIT {
 
   @Fault("a living node is removed with serf force-leave")
   @Order(23)
-  @EnabledIfSystemProperty(named = "faults", matches = "full")
   void losesNoRequestWhenALivingNodeIsRemoved(Trial trial) {
     repeat(
         trial,
-        5,
+        trial.rounds(1, 5),
         "removals",
         () -> {
           for (WebHost web : fleet.webs()) {
@@ -390,7 +386,6 @@ class RoutineWorkIT {
 
   @Fault("all programs are restarted at once, and the web servers had registered themselves")
   @Order(24)
-  @EnabledIfSystemProperty(named = "faults", matches = "full")
   void keepsRegistrationsWhenEverythingIsRestarted(Trial trial) {
     removeServicesFromSettings();
     fleet.awaitAnnounced(List.of());
@@ -399,7 +394,7 @@ class RoutineWorkIT {
     fleet.awaitInUse(fleet.webs());
     repeat(
         trial,
-        3,
+        trial.rounds(1, 3),
         "restarts of all",
         () -> {
           RoutineFleet.together(fleet.hosts(), host -> host.serf().restart());
@@ -412,7 +407,7 @@ class RoutineWorkIT {
 
   @Fault("applications register themselves instead of the settings on all nodes at once")
   @Order(26)
-  @EnabledIfSystemProperty(named = "faults", matches = "full")
+  @FullRunOnly
   void losesNoRequestWhenRegistrationsReplaceTheSettings(Trial trial) {
     repeat(
         trial,
@@ -430,7 +425,7 @@ class RoutineWorkIT {
   @Fault("deployments and restarts go on for minutes")
   @Order(19)
   @Timeout(value = 1, unit = TimeUnit.DAYS)
-  @EnabledIfSystemProperty(named = "faults", matches = "full")
+  @FullRunOnly
   void raisesNoAlarmDuringRoutineWork(Trial trial) {
     Duration length = Duration.ofMinutes(Long.getLong("faults.minutes", 3));
     Random random = trial.random();

@@ -1,6 +1,6 @@
 /**
  * Tests that cause faults in real processes and check the result. {@code ./faults} runs them in
- * full, {@code ./test} in short. docs/reliability.csv has a row for each fault.
+ * full, and {@code ./test rest} in a short form. docs/reliability.csv has a row for each fault.
  */
 @NullMarked
 package io.github.serfhandler.app.faults;

@@ -1,7 +1,7 @@
 package io.github.serfhandler.source.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.source.Checkout;
@@ -309,7 +309,9 @@ class GitCheckoutIT {
 
   @Test
   void readsCommitsInAReftable() throws Exception {
-    assumeThat(run("git clone -q --ref-format=reftable r.git new")).startsWith("0 ");
+    assumeTrue(
+        run("git clone -q --ref-format=reftable r.git new").startsWith("0 "),
+        "needs git 2.45 or newer, which can store references in a reftable");
     follow(temp.resolve("new"));
     listFor(1);
     String commit = run("git -C new log -1 --format=%h --abbrev=7").substring(2).strip();
