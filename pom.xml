@@ -43,12 +43,15 @@
     <maven.compiler.release>17</maven.compiler.release>
     <!-- The build directory. The static analysis of ./test uses another one. -->
     <target>target</target>
-    <!-- ./test runs the tests of app beside all others, each with the other ones left out. -->
-    <skip.app.tests>false</skip.app.tests>
-    <skip.other.tests>false</skip.other.tests>
-    <maven.test.skip>${skip.other.tests}</maven.test.skip>
-    <!-- How many classes of integration tests run at once. They mostly wait for other processes. -->
-    <integration.forks>6</integration.forks>
+    <!-- ./test runs the tests of the libraries in a second Maven process, beside those of app and handler-test. -->
+    <skip.library.tests>false</skip.library.tests>
+    <maven.test.skip>${skip.library.tests}</maven.test.skip>
+    <!-- JUnit tag expressions that select the tests of a tier; see ./test. An empty one selects all tests. -->
+    <unit.tags/>
+    <integration.tags/>
+    <!-- How many test classes run at once; 1C is one per core. scripts/testing.sh also considers the memory. -->
+    <unit.forks>1C</unit.forks>
+    <integration.forks>1C</integration.forks>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- A fixed time stamp: the same sources give the same jars, byte for byte. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
@@ -325,8 +328,11 @@
             <!-- The same file names and error texts on every machine. -->
             <LC_ALL>C.UTF-8</LC_ALL>
           </environmentVariables>
-          <!-- Some tests wait for timeouts, others compute. -->
-          <forkCount>3</forkCount>
+          <groups>${unit.tags}</groups>
+          <forkCount>${unit.forks}</forkCount>
+          <!-- The longest class first, by the file .surefire-unit, which ./test writes. -->
+          <runOrder>balanced</runOrder>
+          <runOrderStatisticsFileChecksum>unit</runOrderStatisticsFileChecksum>
         </configuration>
       </plugin>
       <plugin>
@@ -339,9 +345,10 @@
             <!-- The same file names and error texts on every machine. -->
             <LC_ALL>C.UTF-8</LC_ALL>
           </environmentVariables>
+          <groups>${integration.tags}</groups>
           <!-- Each fork uses its own loopback addresses. -->
           <forkCount>${integration.forks}</forkCount>
-          <!-- The longest first, after the file .surefire-integration, which ./test writes and each run renews. -->
+          <!-- The longest class first, by the file .surefire-integration, which ./test writes. -->
           <runOrder>balanced</runOrder>
           <runOrderStatisticsFileChecksum>integration</runOrderStatisticsFileChecksum>
         </configuration>
@@ -503,13 +510,12 @@
         </plugins>
       </build>
     </profile>
-    <!-- Those of the tests alone. ./test compiles the tests once, with -Dquick=main. -->
+    <!-- The static analysis of the test sources. -->
     <profile>
       <id>test-checks</id>
       <activation>
         <property>
-          <name>quick</name>
-          <value>!true</value>
+          <name>!quick</name>
         </property>
       </activation>
       <build>

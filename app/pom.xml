@@ -14,7 +14,8 @@
   <description>The command line: settings, composition, packaging</description>
 
   <properties>
-    <maven.test.skip>${skip.app.tests}</maven.test.skip>
+    <!-- Not affected by skip.library.tests. -->
+    <maven.test.skip>false</maven.test.skip>
   </properties>
 
   <dependencies>

@@ -13,6 +13,11 @@
   <name>serf-handler handler-test</name>
   <description>A node for the tests of handlers: events in, what was called, answered and logged out</description>
 
+  <properties>
+    <!-- Not affected by skip.library.tests. -->
+    <maven.test.skip>false</maven.test.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.github.serfhandler</groupId>

@@ -30,7 +30,7 @@ jobs:
           distribution: temurin
           java-version: ${{ matrix.java }}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: SERF_HANDLER_JAVA_HOME=$JAVA_HOME ./test
+      - run: SERF_HANDLER_JAVA_HOME=$JAVA_HOME .ci/run
 
   # Without the key: Maven runs the code of plugins.
   build:

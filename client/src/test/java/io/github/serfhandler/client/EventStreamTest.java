@@ -19,6 +19,7 @@ import java.util.concurrent.CountDownLatch;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -154,6 +155,7 @@ class EventStreamTest {
   }
 
   @Test
+  @Tag("slow")
   void staysOpenIfTheAgentRejectsAResponse() {
     try (SerfClient shortTimeoutClient =
         SerfClient.open(options().commandTimeout(TestClients.MEDIUM_TIMEOUT).build())) {

@@ -20,6 +20,7 @@ import java.util.concurrent.CountDownLatch;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -164,6 +165,7 @@ class RunningQueryTest {
   }
 
   @Test
+  @Tag("slow")
   void timesOutIfTheAgentDoesNotEndTheQuery() {
     agent.on("query", Exchange::reply);
     try (SerfClient shortTimeoutClient =

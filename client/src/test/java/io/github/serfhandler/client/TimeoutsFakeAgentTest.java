@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -56,6 +57,7 @@ class TimeoutsFakeAgentTest {
   }
 
   @Test
+  @Tag("slow")
   void usesANewConnectionAfterATimeout() {
     agent.once("members", Exchange::hang);
     try (SerfClient other =
@@ -157,6 +159,7 @@ class TimeoutsFakeAgentTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"handshake", "stream"})
+  @Tag("slow")
   void closeEndsCommandsThatAreConnecting(String step) {
     agent.on(step, Exchange::hang);
     CompletableFuture<EventStream> stream =

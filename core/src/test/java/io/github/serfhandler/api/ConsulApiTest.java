@@ -74,6 +74,7 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,6 +82,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests each endpoint as Consul's clients use it. */
+@Tag("slow")
 class ConsulApiTest {
   private static final Member TEST1 =
       member("test1", "10.0.0.1", ALIVE, "products=shop:blog", "svc=shop/db:5432,shop/web:8080");

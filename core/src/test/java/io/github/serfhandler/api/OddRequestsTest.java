@@ -37,6 +37,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -208,6 +209,7 @@ class OddRequestsTest {
   }
 
   @Test
+  @Tag("slow")
   void othersGetTheirAnswersAfterThem() throws IOException, InterruptedException {
     InetSocketAddress asked = start();
     for (String path : PATHS) {

@@ -52,6 +52,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -325,6 +326,7 @@ class RegistrationApiTest {
   }
 
   @Test
+  @Tag("slow")
   void listsServices() throws Exception {
     put("service/register", "{'Name':'web','Port':80,'Tags':['v1'],'Meta':{'a':'b'}}");
     JsonValue web =
@@ -385,6 +387,7 @@ class RegistrationApiTest {
         "{}",
         "{'a':[1]}"
       })
+  @Tag("slow")
   void takesOrRefusesAValueOfAnyTypeInAnyMember(String value) throws Exception {
     String ofService =
         "ID Name Address Port Tags Meta Check Checks Weights TaggedAddresses Locality SocketPath"

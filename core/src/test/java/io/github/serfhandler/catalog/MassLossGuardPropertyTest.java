@@ -21,6 +21,7 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.Tuple;
 import net.jqwik.api.constraints.IntRange;
 
@@ -70,6 +71,7 @@ class MassLossGuardPropertyTest {
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)
+  @Tag("slow")
   void showsAliveInstancesAndForALimitedTimeOthers(@ForAll("histories") List<Step> history) {
     MassLossGuard guard = new MassLossGuard(GuardSettings.DEFAULT, GuardState.EMPTY);
     Map<Place, Instant> missingSince = new HashMap<>();

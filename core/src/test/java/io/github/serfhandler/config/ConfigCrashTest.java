@@ -13,10 +13,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Ends the process between any two steps; the next process must complete the work. */
+@Tag("slow")
 class ConfigCrashTest {
   private static final class Crash extends Error {
     private static final long serialVersionUID = 1;

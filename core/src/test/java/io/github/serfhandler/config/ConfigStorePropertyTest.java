@@ -20,6 +20,7 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 
 /**
  * The final state does not depend on the order or repetition of updates, on restarts, or on which
@@ -27,6 +28,7 @@ import net.jqwik.api.Provide;
  */
 class ConfigStorePropertyTest {
   @Property(tries = 20, edgeCases = EdgeCasesMode.NONE)
+  @Tag("slow")
   void hasTheSameFilesAfterUpdatesInAnyOrder(
       @ForAll("updates") List<Update> updates, @ForAll Random random)
       throws IOException, InterruptedException {

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -52,6 +53,7 @@ class DeletionArchiveTest {
   }
 
   @Test
+  @Tag("slow")
   void aNewKeyIsAcceptedHoweverManyWereDeleted() throws Exception {
     store().apply(update("shop", "db", 1, "x"), "test");
     use(100);
@@ -61,6 +63,7 @@ class DeletionArchiveTest {
   }
 
   @Test
+  @Tag("slow")
   void anOldUpdateDoesNotBringAKeyBack() throws Exception {
     use(100);
     assertThat(store().state(key(3)).newest()).isEmpty();
@@ -77,6 +80,7 @@ class DeletionArchiveTest {
   }
 
   @Test
+  @Tag("slow")
   void aNewerUpdateCreatesTheKeyAgain() throws Exception {
     use(100);
     assertThat(store().apply(update("branches", "b3", 3, "new"), "test").changed()).isTrue();
@@ -87,6 +91,7 @@ class DeletionArchiveTest {
   }
 
   @Test
+  @Tag("slow")
   void theSameDeletionNeedsNoRecord() throws Exception {
     use(100);
     assertThat(store().apply(Update.ofDeletion(key(3), 2), "test").result())
@@ -133,6 +138,7 @@ class DeletionArchiveTest {
   }
 
   @Test
+  @Tag("slow")
   void theOldestGoWhenAFileIsFull() throws Exception {
     DeletionArchive archive = new DeletionArchive(Updates.files(), folder.resolve("a"), 1000);
     for (int first = 0; first < 5000; first += 100) {

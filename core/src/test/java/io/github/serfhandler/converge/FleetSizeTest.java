@@ -10,6 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,8 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FleetSizeTest {
   private static final Path FILE = Path.of("..", "docs", "convergence.csv");
   private static final String COMMAND =
-      "mvn -q -pl core -am test -Dtest=FleetSizeTest -Dsurefire.failIfNoSpecifiedTests=false"
-          + " -Dregenerate && scripts/convergence-plot";
+      "./test FleetSizeTest -Dregenerate && scripts/convergence-plot";
 
   /** All sizes in the file. The larger sizes, which are not tested, take most of a minute. */
   private static final int[] SIZES = {10, 20, 50, 100, 200, 500, 1000, 2000, 5000};
@@ -52,6 +52,7 @@ class FleetSizeTest {
 
   @ParameterizedTest
   @ValueSource(ints = {10, 50, 100})
+  @Tag("slow")
   void theFileHasTheFiguresOfTheSimulation(int nodes) throws IOException {
     assertThat(read()).as("Regenerate it: %s", COMMAND).contains(FleetSize.of(nodes).line());
   }

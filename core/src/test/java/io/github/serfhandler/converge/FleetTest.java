@@ -4,6 +4,7 @@ import static io.github.serfhandler.converge.Simulation.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -41,6 +42,7 @@ class FleetTest {
   /** As when each node follows its own checkout of the same repository. */
   @ParameterizedTest
   @ValueSource(ints = {2, 10, 500})
+  @Tag("slow")
   void fewNodesBroadcastWhatAllFindInAStore(int nodes) {
     SimulatedFleet fleet = SimulatedFleet.settled(nodes, 8, nodes);
     for (int change = 2; change < 22; change++) {

@@ -9,6 +9,7 @@ import io.github.serfhandler.config.Version;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -72,6 +73,7 @@ class ManyDeletionsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("slow")
   void allNodesEndEqual(boolean pulls) {
     start(6, pulls);
     simulation.gossip = new Gossip(0.1, 0.1);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node joins a fleet with 1,000 keys, without any keys or with many different ones. */
@@ -14,6 +15,7 @@ class ManyKeysTest {
   private static final int KEYS = 1000;
 
   @Test
+  @Tag("slow")
   void anEmptyNodeGetsAllKeysByGossip() {
     Simulation simulation = fleet(10, false);
     simulation.gossip = new Gossip(0.05, 0.05);
@@ -65,6 +67,7 @@ class ManyKeysTest {
   }
 
   @Test
+  @Tag("slow")
   void findsOneDifferentKeyWithFewMessages() {
     Simulation simulation = fleet(50, false);
     simulation.runTo(simulation.now + 300 * SECOND);

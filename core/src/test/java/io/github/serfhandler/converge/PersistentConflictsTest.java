@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.converge.KeyTable.KeySum;
 import io.github.serfhandler.converge.PersistentConflicts.Answer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -46,6 +47,7 @@ class PersistentConflictsTest {
 
   @ParameterizedTest
   @CsvSource({"3, 8", "100, 8", "100, 200"})
+  @Tag("slow")
   void aRejectedVersionCausesLittleTrafficUntilItIsAccepted(int nodes, int keys) {
     SimulatedFleet fleet = SimulatedFleet.settled(nodes, keys, nodes);
     fleet.simulation.nodes.get(1).refuses = true;

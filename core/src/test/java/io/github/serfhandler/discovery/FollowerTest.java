@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -167,6 +168,7 @@ class FollowerTest {
   }
 
   @Test
+  @Tag("slow")
   void worksAQuarterOfTheTimeDuringManyChanges() throws IOException {
     follower.step();
     agent.cost(Duration.ofMillis(60));

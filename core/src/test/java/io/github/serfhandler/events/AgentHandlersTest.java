@@ -58,6 +58,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -756,6 +757,7 @@ class AgentHandlersTest {
   }
 
   @Test
+  @Tag("slow")
   void stopsWithoutWaitingForABlockedHandler() throws InterruptedException {
     begin("");
     event("stuck", "");

@@ -33,6 +33,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -506,6 +507,7 @@ class ChangeCommandsTest {
   /** Whatever changes and fails: in the end, the last state of each key was delivered. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+  @Tag("slow")
   void alwaysDeliversTheLastState(long seed) throws Exception {
     Random random = new Random(seed);
     Commands commands = commands(rule("*/*"));

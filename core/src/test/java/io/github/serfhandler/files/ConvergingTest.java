@@ -13,6 +13,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 
 /**
@@ -97,6 +98,7 @@ class ConvergingTest {
   }
 
   @Property(tries = 25)
+  @Tag("slow")
   void filesAreCurrentAndReloadedInTheEnd(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 40) int actions) throws IOException {
     Path folder = Files.createTempDirectory("converging");

@@ -34,6 +34,7 @@ import java.util.Set;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 
 /**
  * Whatever changes, fails and takes long, and in whatever order the threads run: when the command
@@ -224,6 +225,7 @@ class OrderOfEffectsTest {
   }
 
   @Property(tries = 20)
+  @Tag("slow")
   void commandsStartWhenAllFilesShowTheirChanges(@ForAll long seed) throws Exception {
     Path folder = Files.createTempDirectory("effects");
     try {

@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -210,6 +211,7 @@ class LocalServicesTest {
 
   /** Otherwise they would need more memory than a small node has. */
   @Test
+  @Tag("slow")
   void limitsTheLengthOfAllRegistrations() {
     CheckSpec[] long1 =
         IntStream.range(0, 16)
@@ -242,6 +244,7 @@ class LocalServicesTest {
 
   /** As of an application that crashes and returns at another port each time. */
   @Test
+  @Tag("slow")
   void theOldestFailedServiceGivesWayToANewOne() {
     for (int i = 0; i < 1000; i++) {
       services.registrar().register(web(1000 + i, ttl("ttl" + i, TTL, Duration.ZERO)));
@@ -1642,6 +1645,7 @@ class LocalServicesTest {
   }
 
   @Test
+  @Tag("slow")
   void nobodyTakesAllPlaces() {
     Owner alice = new Owner(false, "alice");
     for (int i = 0; i < 1000; i++) {

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -54,6 +55,7 @@ class LocalTagsTest {
   }
 
   @Test
+  @Tag("slow")
   void waitsOnlySomeSecondsForAnotherCommandOfTheUser() throws Exception {
     add();
     assertThat(warnings).singleElement().asString().contains("another process has locked " + file);

@@ -25,6 +25,7 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 
 /** One odd registration must not disturb the other services of the node, whatever it contains. */
 class OddRegistrationTest {
@@ -40,6 +41,7 @@ class OddRegistrationTest {
   }
 
   @Property(tries = 1000, edgeCases = EdgeCasesMode.NONE)
+  @Tag("slow")
   void disturbsNoOtherService(@ForAll("bodies") String body, @ForAll("addresses") String address)
       throws IOException {
     Path folder = Files.createTempDirectory(Path.of("target"), "odd");

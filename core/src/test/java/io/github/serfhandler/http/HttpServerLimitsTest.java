@@ -18,6 +18,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -112,6 +113,7 @@ class HttpServerLimitsTest {
   }
 
   @Test
+  @Tag("slow")
   void answersWhileManyClientsSendHalfARequest() throws IOException {
     start(500, LONG);
     for (int i = 0; i < 1_500; i++) {
@@ -130,6 +132,7 @@ class HttpServerLimitsTest {
   }
 
   @Test
+  @Tag("slow")
   void keepsClientsThatWaitForAnAnswer() throws IOException {
     start(4, LONG);
     List<Socket> parked = List.of(send(WAIT), send(WAIT), send(WAIT));
@@ -215,6 +218,7 @@ class HttpServerLimitsTest {
 
   /** As load balancers and pools of connections have them. */
   @Test
+  @Tag("slow")
   void keepsLittleInMemoryForConnectionsThatStayOpen() throws IOException {
     int count = 300;
     start(count, LONG);

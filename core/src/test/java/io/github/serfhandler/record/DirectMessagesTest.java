@@ -23,6 +23,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -80,6 +81,7 @@ class DirectMessagesTest {
 
   /** Members ignore what is far behind their clocks. */
   @Test
+  @Tag("slow")
   void sendAChangeAgainIfItsTimeWasTooOld() throws Exception {
     messages.connected();
     messages.received(next());
@@ -108,6 +110,7 @@ class DirectMessagesTest {
   }
 
   @Test
+  @Tag("slow")
   void tellWhyTheyDoNotWork() {
     messages.connected();
     await().until(() -> !messages.problems().isEmpty());

@@ -191,7 +191,6 @@ class NodeRecordsTest {
     assertThat(shown()).isEmpty();
   }
 
-  /** It may be days old. What has no space in the tags stays until the node has answered. */
   /** The machine has booted, and nothing has checked its services yet. */
   @ParameterizedTest
   @EnumSource(names = {"FAILED", "LEFT"})

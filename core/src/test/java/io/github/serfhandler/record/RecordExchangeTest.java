@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -148,6 +149,7 @@ class RecordExchangeTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("records")
+  @Tag("slow")
   void aRecordThatCannotBeReadChangesNothing(String what, String node, String services) {
     JsonObject record =
         json("{'node': '%s', 'next': 'x', 'services': {%s}}".formatted(node, services));
@@ -216,6 +218,7 @@ class RecordExchangeTest {
   }
 
   @Test
+  @Tag("slow")
   void smallQuestionsCauseLimitedAnswers() {
     Random random = new Random(1);
     for (int i = 0; i < 100; i++) {

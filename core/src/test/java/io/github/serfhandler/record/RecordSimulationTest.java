@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -48,6 +49,7 @@ class RecordSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  @Tag("slow")
   void allShowWhatEachNodeRuns(long seed) {
     fleet = new RecordFleet(NODES, seed);
     random = fleet.random;

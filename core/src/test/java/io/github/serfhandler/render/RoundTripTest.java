@@ -25,6 +25,7 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.schema.CoreSchema;
@@ -78,6 +79,7 @@ class RoundTripTest {
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)
+  @Tag("slow")
   void jsonContainsTheWholeView(@ForAll("views") View view) {
     String text = render(new JsonRenderer(), view);
     assertThat(parse(text, new JsonSchema())).isEqualTo(plain(view, false));
@@ -87,6 +89,7 @@ class RoundTripTest {
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)
+  @Tag("slow")
   void yamlContainsTheWholeView(@ForAll("views") View view) {
     String text = render(new YamlRenderer(), view);
     assertThat(parse(text, new JsonSchema())).isEqualTo(plain(view, false));

@@ -9,12 +9,14 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.converge.Gossip;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a rollout promises, whatever happens on the way. */
+@Tag("slow")
 class RolloutSimulationTest {
   private static final Duration SOAK = Duration.ofSeconds(10);
   private static final Duration LONG = Duration.ofMinutes(20);

@@ -19,8 +19,7 @@ import org.junit.jupiter.api.Test;
 class RolloutSizeTest {
   private static final Path FILE = Path.of("..", "docs", "rollout.csv");
   private static final String COMMAND =
-      "mvn -q -pl core -am test -Dtest=RolloutSizeTest -Dsurefire.failIfNoSpecifiedTests=false"
-          + " -Dregenerate && scripts/convergence-plot";
+      "./test RolloutSizeTest -Dregenerate && scripts/convergence-plot";
 
   /** All sizes in the file. The larger sizes, which are not tested, take some two minutes. */
   private static final int[] SIZES = {3, 10, 20, 50, 100, 300, 1000, 3000};

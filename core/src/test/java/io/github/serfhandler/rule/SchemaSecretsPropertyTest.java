@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.statistics.Statistics;
 
 /** Error messages never contain a secret, whether it is a value or a name in the content. */
@@ -66,6 +67,7 @@ class SchemaSecretsPropertyTest {
   private static final String[] AROUND_MANY = {"anyOf", "allOf", "oneOf", "prefixItems"};
 
   @Property
+  @Tag("slow")
   void errorsContainNoSecret(@ForAll long seed) throws InterruptedException {
     Random random = new Random(seed);
     SchemaValidator compiled = SchemaValidator.compile(Path.of("schema.json"), schema(random, 3));

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,10 +24,6 @@ class SchemaTest {
 
   private static final Path FILE = Path.of("schema.json");
 
-  /**
-   * Each line: a schema for the member x, a valid value, an invalid value, the keyword in the
-   * error.
-   */
   /** What is said of some keywords. */
   private static final Map<String, String> SENTENCES =
       Map.of(
@@ -200,6 +197,7 @@ class SchemaTest {
   }
 
   @Test
+  @Tag("slow")
   void stopsAPatternWithEndlessBacktracking() throws Exception {
     // The reference prevents Java from caching earlier attempts.
     String text = "a".repeat(100) + "!";
@@ -230,6 +228,7 @@ class SchemaTest {
   }
 
   @Test
+  @Tag("slow")
   void stopsASchemaThatGrowsWithoutLimit() throws Exception {
     StringBuilder defs = new StringBuilder("\"d0\":{\"minimum\":1}");
     for (int i = 1; i < 40; i++) {

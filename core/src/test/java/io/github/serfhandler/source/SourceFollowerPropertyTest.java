@@ -16,6 +16,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 
 /**
  * Two watchers publish at the same time from a store that changes, is rebuilt and reports late.
@@ -41,6 +42,7 @@ class SourceFollowerPropertyTest {
   private int ages;
 
   @Property(tries = 8)
+  @Tag("slow")
   void allNodesEndWithTheContentOfTheStore(@ForAll long seed, @ForAll boolean numbered)
       throws Exception {
     Path directory = Files.createTempDirectory("watchers");

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +46,7 @@ class SourceSnapshotTest {
   }
 
   @Test
+  @Tag("slow")
   void knowsItsKeysAfterARestart() {
     Random random = new Random(1);
     Set<Key> keys = new HashSet<>();

@@ -24,6 +24,7 @@ import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +40,7 @@ class SourcesTest {
 
   /** Nodes of a new product may come later, and a repository has folders for other programs. */
   @Test
+  @Tag("slow")
   void aProductThatNobodyHasIsAProblemOnlyIfItsNameIsNearlyKnown(@TempDir Path confDir) {
     MemoryStore store = new MemoryStore();
     store.put("shop/db", "{}");

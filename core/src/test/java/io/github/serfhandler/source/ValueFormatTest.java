@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -460,6 +461,7 @@ class ValueFormatTest {
         "[", "{a: ", "- ", "? ", "[{a: [", "a: &a ", "\"", "'", "!", "%", "&", "*", "|\n",
         "- - a\n", "#\n", ",", "{", "a:\n", "a: b: ", "\t", "---\n", "...\n", "\u0085", "\r"
       })
+  @Tag("slow")
   void isFastWithRepeatedText(String part) {
     String text = part.repeat(300_000 / part.length());
     for (String each : new String[] {text, "a: " + text}) {

@@ -44,6 +44,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -379,6 +380,7 @@ class ConfigSyncTest {
   }
 
   @Test
+  @Tag("slow")
   void readsTheFilesOfANewProductWhileMessagesArrive() {
     Update other = Update.ofDeletion(new Key("other", "key"), 1);
     // Often, because two threads must write at the same moment for a request to be lost.

@@ -22,6 +22,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,6 +43,7 @@ class PeerFetcherTest {
   }
 
   @Test
+  @Tag("slow")
   void pullsAllNewerVersions() throws Exception {
     PeerNode a = node("a", UpdateValidator.ACCEPT_ALL);
     PeerNode b = node("b", UpdateValidator.ACCEPT_ALL);

@@ -25,6 +25,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -115,6 +116,7 @@ class PeerServerTest {
   }
 
   @Test
+  @Tag("slow")
   void servesOthersWhileClientsHang() throws Exception {
     List<Socket> hanging = new ArrayList<>();
     MessageCipher cipher = new MessageCipher(PeerNode.SECRET);

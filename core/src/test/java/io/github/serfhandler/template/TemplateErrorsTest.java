@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,6 +55,7 @@ class TemplateErrorsTest {
         "{% for i in 1..90000 %}{{ \"0123456789\" | json | json | json | json | json | json | json"
             + " | json | json | json }}{% endfor %}§Tried to write more than 16777216 chars",
       })
+  @Tag("slow")
   void reportsLineCauseAndFix(String template, String cause) throws IOException {
     fails(renderer("\n" + template), cause + "; correct the template");
   }

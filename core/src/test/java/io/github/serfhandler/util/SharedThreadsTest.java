@@ -10,6 +10,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -96,6 +97,7 @@ class SharedThreadsTest {
   }
 
   @Test
+  @Tag("slow")
   void repeatsAStepAfterItsTimeAndAfterAnErrorUntilItIsClosed() {
     AtomicInteger steps = new AtomicInteger();
     WorkerThread worker = new WorkerThread();

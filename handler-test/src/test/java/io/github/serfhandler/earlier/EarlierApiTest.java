@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -42,6 +43,7 @@ class EarlierApiTest {
 
   @ParameterizedTest
   @MethodSource("builds")
+  @Tag("slow")
   void hasAllPublicClassesAndMembers(Path build) throws IOException {
     Path now = temp.resolve("now.jar");
     ApiJar.write(now);

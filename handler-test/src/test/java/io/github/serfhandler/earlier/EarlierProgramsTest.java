@@ -35,6 +35,7 @@ import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +49,7 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
  * programs.jar}), and compiled again from unchanged sources ({@code src}).
  */
 @Timeout(600)
+@Tag("slow")
 class EarlierProgramsTest {
   private static final Path PROGRAMS = Path.of("..", "compat", "java").toAbsolutePath().normalize();
 

@@ -30,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -385,6 +386,7 @@ class EtcdCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void retriesOnlyTemporaryErrors() {
     // Long enough for a second attempt on a slow machine.
     Run away =

@@ -38,6 +38,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -97,6 +98,7 @@ class LocalServiceCommandsTest {
 
   /** After a reboot, another program can have the process ID of the agent. */
   @Test
+  @Tag("slow")
   void doctorReportsAnAgentThatHasEnded() throws Exception {
     Path folder = Files.createDirectories(conf.resolve(".serf-handler"));
     Files.writeString(
@@ -368,6 +370,7 @@ class LocalServiceCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void undrainFailsOnlyIfTheCheckFailsSinceTheStart() throws Exception {
     try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false)) {
       assertThat(lock).isNotNull();
@@ -410,6 +413,7 @@ class LocalServiceCommandsTest {
 
   /** Else a busy load balancer counts as an older version, and the service stops while in use. */
   @Test
+  @Tag("slow")
   void drainAsksASilentUserAgainOnceItAnswersSomethingElse() {
     agent.members(
         FakeMember.named("fake").withTag("svc", "shop/web:80"),
@@ -451,6 +455,7 @@ class LocalServiceCommandsTest {
   /** An earlier version looks like Serf alone, and may need more than a second. */
   @ParameterizedTest
   @ValueSource(strings = {"products", "role"}) // Without the tag, its settings name the product.
+  @Tag("slow")
   void drainWaitsForASlowUserThatSeemsToHaveOnlySerf(String tag) throws IOException {
     knowNoHandlerOnLb1(0);
     agent.members(
@@ -514,6 +519,7 @@ class LocalServiceCommandsTest {
   /** As after a reboot with wrong settings: Serf has lost the tags, and no agent starts. */
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
+  @Tag("slow")
   void undrainDoesNotWaitForAnAgentThatDoesNotRun() {
     agent.members(FakeMember.named("fake").withTag("products", "shop"));
     Run undrain = waiting("undrain", "shop/web", "1h");
@@ -522,6 +528,7 @@ class LocalServiceCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void undrainFailsIfNoneOfItsUsersReachesTheService() {
     agent.members(
         FakeMember.named("fake").withAddr("127.0.0.2").withTag("svc", "shop/web:80"),
@@ -562,6 +569,7 @@ class LocalServiceCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void undrainCountsAlsoWithoutSerf() {
     assertThat(run("drain").status()).isZero();
     agent.close();
@@ -581,6 +589,7 @@ class LocalServiceCommandsTest {
 
   /** If all instances of a service are, the others go on using it. */
   @Test
+  @Tag("slow")
   void undrainWithWaitAwaitsTheEndOfTheTagDown() {
     agent.members(
         FakeMember.named("fake").withTag("svc", "shop/web:80").withTag("down", "shop/web:80"));
@@ -607,6 +616,7 @@ class LocalServiceCommandsTest {
 
   /** After a reboot, the application may start before Serf, and register itself later. */
   @Test
+  @Tag("slow")
   void undrainWithWaitAwaitsSerfAndTheService() {
     String[] all = {"undrain", "--wait", "--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr()};
     agent.closeAtAccept(2);

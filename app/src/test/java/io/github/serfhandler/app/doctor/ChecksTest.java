@@ -478,7 +478,7 @@ class ChecksTest {
         .endsWith(" - delete it");
   }
 
-  /** With a Serf agent it asks the whole cluster: see ProblemsIT. */
+  /** With a Serf agent it asks the whole cluster: see ClusterProblemsIT. */
   @Test
   void showsTheProblemsOfTheResidentAgentWithoutSerf() throws IOException {
     Path folder = Files.createDirectory(directory.resolve(".serf-handler"));

@@ -26,8 +26,7 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 class ReferenceTest {
   private static final Path FOLDER = Path.of("..", "docs", "reference");
   private static final String COMMAND =
-      "mvn -q -pl app -am test -Dtest=ReferenceTest,HelpTest"
-          + " -Dsurefire.failIfNoSpecifiedTests=false -Dregenerate";
+      "./test ReferenceTest -Dregenerate && ./test HelpTest -Dregenerate";
 
   private static final Map<String, Supplier<String>> PAGES =
       Map.of(

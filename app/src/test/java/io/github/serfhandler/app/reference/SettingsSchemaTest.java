@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,6 +57,7 @@ class SettingsSchemaTest {
         "{'files.render': [{'format': 'haproxy', 'slots': 4, 'services': {'a/b': {'bind':"
             + " '*:8'}}}]}"
       })
+  @Tag("slow")
   void acceptsTheSameFilesAsTheProgram(String document) throws IOException {
     assertThat(programAccepts(document)).as("the program accepts it").isTrue();
     assertThat(schemaAccepts(document)).as("the schema accepts it").isTrue();

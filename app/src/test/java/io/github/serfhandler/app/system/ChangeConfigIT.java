@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Changes a published value as people do, with {@code config set} and {@code config edit}. */
 @Timeout(600)
+@Tag("smoke")
 class ChangeConfigIT {
   private static final String CONTENT =
       "{\"account\": 70000000023456781, \"port\": 5432, \"release\": 1.10}";

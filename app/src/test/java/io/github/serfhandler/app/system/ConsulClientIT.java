@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Reads a real Serf cluster through {@code agent} with the Consul client of Spring Cloud. */
 @Timeout(600)
+@Tag("smoke")
 class ConsulClientIT {
   private static final int WAIT_SECONDS = 120;
 

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -103,6 +104,7 @@ class DrainIT {
   }
 
   @Test
+  @Tag("smoke")
   void endsWhenNoNodeUsesTheServiceAnyMore() {
     for (int i = 0; i < 2; i++) { // Once more changes nothing.
       Run drained = run(nodes.get(0), "drain", "shop/web:80", "--wait");

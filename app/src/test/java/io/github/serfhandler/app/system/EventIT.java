@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -129,6 +130,7 @@ class EventIT {
   }
 
   @Test
+  @Tag("smoke")
   void runsTheUserEventOfAJar() throws IOException {
     Files.createDirectories(conf.folder());
     node().event("deploy", "v12 of: everything");
@@ -164,6 +166,7 @@ class EventIT {
     "stubborn, '', error: stubborn failed on node1; its log says why",
     "wordy, '', error: the answer of 2000 bytes is longer than Serf's limit of 970"
   })
+  @Tag("smoke")
   void answersAQueryWithOnlyTheReturnValue(String query, String payload, String answer)
       throws IOException {
     // Only for this query: on a slow machine the others could time out too.

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -184,6 +185,7 @@ class HaproxyTrafficIT {
   }
 
   @Test
+  @Tag("smoke")
   void losesNoRequestWhileMembersJoinLeaveAndChange() throws Exception {
     WebApp first = app(nodes.get(1));
     WebApp second = app(nodes.get(2));

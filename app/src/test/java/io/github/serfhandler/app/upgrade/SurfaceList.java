@@ -17,9 +17,7 @@ import java.util.stream.Collectors;
 final class SurfaceList {
   private static final Path FILE = Path.of("..", "compat", "surface.txt");
   private static final String COMMAND =
-      "mvn -q -pl app -am verify -Dquick -Dtest=SurfaceTest -Dit.test=SurfaceIT"
-          + " -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false"
-          + " -Dregenerate";
+      "./test SurfaceTest -Dregenerate && ./test SurfaceIT -Dregenerate";
 
   private SurfaceList() {}
 

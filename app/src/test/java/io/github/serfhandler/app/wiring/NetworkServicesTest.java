@@ -37,6 +37,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class NetworkServicesTest {
@@ -72,6 +73,7 @@ class NetworkServicesTest {
   }
 
   @Test
+  @Tag("slow")
   void opensABusyPortLaterAndKeepsItOnAReload() throws Exception {
     try (NetworkServices services = services()) {
       int port = FreePort.find();
@@ -120,6 +122,7 @@ class NetworkServicesTest {
   }
 
   @Test
+  @Tag("slow")
   void takesSnapshotsWhileSettingsOpenAndCloseThePort() throws Exception {
     try (NetworkServices services = services()) {
       int port = FreePort.find();
@@ -177,6 +180,7 @@ class NetworkServicesTest {
   }
 
   @Test
+  @Tag("slow")
   void showsTheNewDirectoryAfterAReload() throws Exception {
     int port = FreePort.find();
     SortedMap<String, SortedMap<String, List<Instance>>> products = new TreeMap<>();

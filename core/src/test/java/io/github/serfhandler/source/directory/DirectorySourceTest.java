@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -510,6 +511,7 @@ class DirectorySourceTest {
   }
 
   @Test
+  @Tag("slow")
   void filesThatAreNoConfigurationNeverCount() throws Exception {
     source = source(3);
     for (int i = 0; i < 1500; i++) {

@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.assertj.core.api.AbstractThrowableAssert;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -105,6 +106,7 @@ class FaultyEtcdTest {
   }
 
   @Test
+  @Tag("slow")
   void reportsAMissingOrEndlessAnswerInOneLine() {
     etcd.on("/v3/kv/range", exchange -> etcd.hold());
     assertFails().hasMessageContaining("no answer in time");
@@ -141,6 +143,7 @@ class FaultyEtcdTest {
         "{\"error\":{\"grpc_code\":14,\"message\":\"etcdserver: no leader\"}}\n",
         "{\"result\":{\"events\":[{\"kv\":"
       })
+  @Tag("slow")
   void reportsAnInvalidWatchInOneLine(String line) {
     etcd.stream(FakeGateway.CREATED + line, false);
 
@@ -176,6 +179,7 @@ class FaultyEtcdTest {
   }
 
   @Test
+  @Tag("slow")
   void opensItsWatchOnceWhileOthersWrite() {
     AtomicInteger revision = new AtomicInteger(5);
     etcd.onRange(

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -222,6 +223,7 @@ class LocalCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void rollbackPublishesANewVersion() {
     Run run = run("rollback", "shop", "db", fleet.option());
     assertThat(run.assertDone().out()).startsWith("published shop/db version 14 (event, ");
@@ -261,6 +263,7 @@ class LocalCommandsTest {
 
   /** Node2 may be the only one that has version 14, and then version 13 is the good one. */
   @Test
+  @Tag("slow")
   void rollbackNeverTakesSilenceForAnAnswer() {
     fleet.answer("config_status", "node2", "error: busy");
     run("rollback", "shop", "db", fleet.option())
@@ -274,6 +277,7 @@ class LocalCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void rollbackRestoresADeletedKey() throws InterruptedException {
     apply(Update.ofDeletion(new Key("shop", "db"), 14));
     run("rollback", "shop", "db", fleet.option()).assertDone();
@@ -282,6 +286,7 @@ class LocalCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void rollbackSkipsVersionsWithThePresentContent() throws InterruptedException {
     apply(Update.ofDeletion(new Key("shop", "db"), 14));
     apply(Update.of(new Key("shop", "db"), 15, json("{'port': 5433, 'user': 'me'}")));
@@ -291,6 +296,7 @@ class LocalCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void rollbackDeletesOnlyIfTheVersionIsADeletion() throws InterruptedException {
     apply(Update.ofDeletion(new Key("shop", "db"), 14));
     apply(Update.of(new Key("shop", "db"), 15, json("{'port': 1}")));

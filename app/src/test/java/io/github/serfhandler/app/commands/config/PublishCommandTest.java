@@ -29,6 +29,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -277,6 +278,7 @@ class PublishCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void warnsOfNumbersThatAProgramHasRounded() throws Exception {
     FileStore files = new FileStore(Clock.systemUTC(), line -> {});
     ConfigStore store =
@@ -358,6 +360,7 @@ class PublishCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void publishesAChangeOnlyOfTheNewestVersion() throws IOException {
     fleet.holds("node1", 12);
     String[] args = {"config", "publish", "shop", "db", "", fleet.option(), conf()};
@@ -394,6 +397,7 @@ class PublishCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void waitsForTheNodesAndReportsThoseWithoutTheUpdate() throws IOException {
     fleet.holds("node2", 12);
     fleet.answer("config_updated", "node10", "ok");
@@ -420,6 +424,7 @@ class PublishCommandTest {
 
   /** Whoever waits for them waits forever; serf-handler status does not miss them either. */
   @Test
+  @Tag("slow")
   void doesNotWaitForNodesThatHaveOnlySerf() throws IOException {
     Path known = knowNoHandlerOnNode10();
     assertThat(publish("--wait", "--timeout=300ms").status()).as("no node has it").isEqualTo(1);
@@ -500,6 +505,7 @@ class PublishCommandTest {
 
   /** Its check of the update may take longer than the answer to a query. */
   @Test
+  @Tag("slow")
   void asksASilentNodeForTheReason() throws IOException {
     fleet.holds("node1", 12);
     fleet.answer("config_status", "node2", "error: busy: the handler ConfigHandler still works");
@@ -512,6 +518,7 @@ class PublishCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void saysWhyAStoredUpdateIsNotInEffect() throws IOException {
     String reason = "the reload of db.env failed";
     KeyStatus stored = FakeFleet.status(13, CONTENT.sha256(), "", Optional.empty());
@@ -529,6 +536,7 @@ class PublishCommandTest {
 
   /** A restart takes its time, and nodes that restart one after the other wait for their turns. */
   @Test
+  @Tag("slow")
   void whatGoesAsPlannedIsNoFailure() throws IOException {
     String reason = "waiting for the reload of db.env";
     KeyStatus planned =
@@ -741,6 +749,7 @@ class PublishCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void announcesLongUpdatesIfThisNodeServesPeers() throws IOException {
     JsonObject content = JsonObject.builder().put("a", "x".repeat(2000)).build();
     Path file = content(content.compact());

@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -80,6 +81,7 @@ class SetCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void changesWhatSomebodyElseHasJustPublished() throws InterruptedException {
     Run run = setDuring(update(13, "{\"port\": 5432, \"user\": \"you\"}"));
     assertThat(run.status()).as(run.toString()).isZero();
@@ -118,6 +120,7 @@ class SetCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void makesANewKeyFromFiles() throws IOException {
     var unused = fleet.doesNotHold("node2");
     Path cert = Files.writeString(folder.resolve("cert.pem"), "one\ntwo\n");
@@ -130,6 +133,7 @@ class SetCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void namesTheNodesThatKeepNoMessage() {
     var unused = fleet.answer("config_status", "node10", "{\"products\":[]}");
 
@@ -143,6 +147,7 @@ class SetCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void leavesOutAMessageThatHasNoRoom() {
     Run run = set("db", "user=" + "x".repeat(700), "-m", "y".repeat(200));
 

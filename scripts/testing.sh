@@ -1,0 +1,32 @@
+# shellcheck shell=sh
+# Sourced by ./test and ./faults: what this machine allows the tests to do. POSIX sh.
+
+# Debian installs haproxy and nginx there, but it is not on every user's path.
+export PATH="$PATH:/usr/sbin"
+unset JDK_JAVA_OPTIONS JAVA_TOOL_OPTIONS _JAVA_OPTIONS
+
+# Prints how many test classes run at the same time: TEST_FORKS if it is set, otherwise two per core, because
+# a class spends about half its time waiting. Each may start a whole cluster, so it also needs 1 GiB of memory.
+test_forks() {
+  case ${TEST_FORKS:-} in
+    '') awk -v forks="$(($(nproc) * 2))" '/^MemTotal:/ {
+        limit = int($2 / 1048576 + 0.5)
+        print (limit < 1 ? 1 : limit < forks ? limit : forks)
+      }' /proc/meminfo ;;
+    0* | *[!0-9]*)
+      say "TEST_FORKS is $TEST_FORKS, which is not a positive number; use for example 2"
+      return 2
+      ;;
+    *) echo "$TEST_FORKS" ;;
+  esac
+}
+
+# Prints whether a fault that cannot be injected here fails the test: "fail" as root with namespaces, where
+# all faults are possible, otherwise "allow".
+faults_skip() {
+  if [ "$(id -u)" = 0 ] && unshare --mount --net true 2>/dev/null; then
+    echo fail
+  else
+    echo allow
+  fi
+}
