@@ -55,7 +55,7 @@ maven() {
   } | tee "$log" | $awk -f scripts/test-progress
   # With maven.test.failure.ignore, only the log shows that a test failed or its JVM crashed.
   if ! tail -n 1 "$log" | grep -q 'status 0$' || grep -q '^\[ERROR\]' "$log"; then
-    say "the whole log is $log"
+    say "the errors are marked [ERROR] in $log"
     return 1
   fi
 }
@@ -78,7 +78,7 @@ maven_tests() {
   # shellcheck disable=SC2086 # The folders are a list of words.
   find $folders -path '*/target/*-reports/TEST-*.xml' -print0 | xargs -0 scripts/test-results "$log" >"$results/$name.tests"
   if [ "$status" = 0 ] && [ ! -s "$results/$name.tests" ]; then
-    say "no test was run; check the name of the class and the method"
+    say "no test was run; check the name, and write a nested test as 'CLASS\$NESTED#METHOD'"
     return 1
   fi
   return "$status"
@@ -97,5 +97,5 @@ finish() {
   # The scripts that need root or systemd skip themselves where they cannot run.
   grep -h '^check-[a-z]*: .*skipped' "$results"/*.out || :
   say "finished in $(($(date +%s) - started)) s"
-  exec scripts/test-summary "$results"
+  exec scripts/test-summary "$results" "$maven_options"
 }
