@@ -92,9 +92,6 @@ final class DnsResponse {
           || header.getCount(Section.ADDITIONAL) > MAX_ADDITIONAL) {
         return header(header, Rcode.FORMERR).toWire();
       }
-      if (zone == null) {
-        return header(header, Rcode.SERVFAIL).toWire();
-      }
       try {
         return to(new Message(message), zone, tcp, asked);
       } catch (IOException | RuntimeException e) { // The library throws both for a bad message.
@@ -121,7 +118,8 @@ final class DnsResponse {
     return header;
   }
 
-  private static byte[] to(Message query, DnsZone zone, boolean tcp, Consumer<String> asked) {
+  private static byte[] to(
+      Message query, @Nullable DnsZone zone, boolean tcp, Consumer<String> asked) {
     Record question = query.getQuestion();
     Name name = question.getName();
     OPTRecord opt = query.getOPT();
@@ -129,11 +127,13 @@ final class DnsResponse {
     DnsResponse response =
         new DnsResponse(
             (tcp ? TCP_LIMIT : Math.max(PLAIN_LIMIT, udpLimit)) - (opt == null ? 0 : OPT_BYTES));
-    Name origin = zone.origin(name);
+    Name origin = zone == null ? null : zone.origin(name);
     List<DnsZone.Data> records = null;
     int rcode;
     if (opt != null && opt.getVersion() != 0) {
       rcode = Rcode.BADVERS;
+    } else if (zone == null) {
+      rcode = Rcode.SERVFAIL; // Resolvers drop a response without the question (RFC 5452, 9.1).
     } else if (origin == null || !isSupported(question)) {
       rcode = Rcode.REFUSED;
     } else {
@@ -145,7 +145,7 @@ final class DnsResponse {
     }
     Header header = header(query.getHeader(), rcode & 0xf);
     response.writeQuestion(question);
-    if (origin != null && (rcode == Rcode.NXDOMAIN || rcode == Rcode.NOERROR)) {
+    if (zone != null && origin != null && (rcode == Rcode.NXDOMAIN || rcode == Rcode.NOERROR)) {
       header.setFlag(Flags.AA);
       response.writeRecords(records, question.getType(), zone);
       DnsZone.Data soa = zone.soa(origin, name);

@@ -455,7 +455,26 @@ class DnsResponseTest {
 
     byte[] response = Objects.requireNonNull(DnsResponse.to(query, null, false, service -> {}));
 
-    assertThat(new Header(response).getRcode()).isEqualTo(Rcode.SERVFAIL);
+    Message failure = new Message(response);
+    assertThat(failure.getRcode()).isEqualTo(Rcode.SERVFAIL);
+    assertThat(failure.getQuestion()).isEqualTo(new Message(query).getQuestion());
+    assertThat(failure.getOPT()).isNull();
+  }
+
+  @Test
+  void aFailureKeepsTheCaseOfTheQuestionAndSupportsEdns() throws IOException {
+    Message query = query("WeB.service.SERF.", Type.SRV);
+    query.addRecord(new OPTRecord(4096, 0, 0), Section.ADDITIONAL);
+
+    for (boolean tcp : List.of(false, true)) {
+      Message failure =
+          new Message(
+              Objects.requireNonNull(DnsResponse.to(query.toWire(), null, tcp, service -> {})));
+
+      assertThat(failure.getRcode()).isEqualTo(Rcode.SERVFAIL);
+      assertThat(failure.getQuestion().getName()).hasToString("WeB.service.SERF.");
+      assertThat(failure.getOPT()).isNotNull();
+    }
   }
 
   @Test
