@@ -16,6 +16,7 @@ import io.github.serfhandler.util.WrittenText;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
@@ -44,6 +45,9 @@ public final class HaproxyRenderer implements Renderer {
   private static final Path NO_HEAD = Path.of("/dev/null");
 
   private static final int MAX_HEAD_BYTES = 4 * 1024 * 1024;
+
+  /** HAProxy multiplies an ID by 4096 in 32 bits (lb_chash.c), so larger IDs would collide. */
+  private static final int MAX_SERVER_ID = (1 << 20) - 1;
 
   private final HaproxySettings settings;
   private final Set<ServiceName> declared;
@@ -144,14 +148,31 @@ public final class HaproxyRenderer implements Renderer {
     out.ascii(Backend.hash(String.join("\0", fixed) + "\0")).ascii('\n');
     for (Backend backend : backends) {
       out.ascii(parts.next());
+      boolean isSticky = settings.balance(backend.service()) == Balance.SOURCE;
+      Set<Integer> ids = new HashSet<>();
       for (Backend.Server server : backend.servers()) {
         out.ascii("    server ").ascii(server.name()).ascii(' ');
         out.endpoint(server.instance().addr(), server.instance().port());
+        if (isSticky) {
+          out.ascii(" id ").number(stableId(server.name(), ids));
+        }
         out.ascii(" weight ").number(server.weight());
         out.ascii(server.checked() ? " check" : "").ascii(server.down() ? " disabled\n" : "\n");
       }
       out.ascii(parts.next());
     }
+  }
+
+  /**
+   * Returns an ID that depends on the name of a server instead of its position in the file, and
+   * adds it to {@code taken}. HAProxy places a server on the consistent hash ring by its ID.
+   */
+  private static int stableId(String server, Set<Integer> taken) {
+    int id = Integer.parseInt(Backend.hash(server), 0, 7, 16) % MAX_SERVER_ID + 1;
+    while (!taken.add(id)) {
+      id = id % MAX_SERVER_ID + 1;
+    }
+    return id;
   }
 
   /** Returns the environment variable for the hash: one HAProxy may load several files. */

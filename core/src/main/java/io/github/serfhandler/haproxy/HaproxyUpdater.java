@@ -50,6 +50,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HaproxyUpdater implements LiveUpdate {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final long ADDRESS_POLL_MILLIS = 10;
   private static final int MAX_LOGGED = 500;
 
   /** While connections end, or a server fails. */
@@ -119,20 +120,25 @@ public final class HaproxyUpdater implements LiveUpdate {
     Set<String> done = new LinkedHashSet<>();
     String state;
     UpdatePlan plan;
+    long waitedMillis = 0;
     do {
       state = socket.send("show servers state");
       List<RunningServer> actual = RuntimeResponses.servers(state);
       plan = new UpdatePlan(desired, actual, finishing(snapshot, actual));
-      for (String address : plan.addresses) {
-        if (done.contains(address)) {
-          throw new LiveUpdateException(
-              ("HAProxy ignores the command \"%s\"; reload HAProxy, and check that nobody else"
-                      + " changes its servers")
-                  .formatted(address));
-        }
+      Optional<String> unapplied = plan.addresses.stream().filter(done::contains).findFirst();
+      if (unapplied.isEmpty()) {
+        socket.run(plan.commands);
+        done.addAll(plan.commands);
+      } else if (waitedMillis < timeout.toMillis()) {
+        // Since 2.9, HAProxy applies an address after its response (server.c, server_atomic_sync).
+        Thread.sleep(ADDRESS_POLL_MILLIS);
+        waitedMillis += ADDRESS_POLL_MILLIS;
+      } else {
+        throw new LiveUpdateException(
+            ("HAProxy ignores the command \"%s\"; reload HAProxy, and check that nobody else"
+                    + " changes its servers")
+                .formatted(unapplied.get()));
       }
-      socket.run(plan.commands);
-      done.addAll(plan.commands);
     } while (!plan.addresses.isEmpty());
     rememberDraining(plan);
     String problem = save(RuntimeResponses.stateToKeep(state, desired));

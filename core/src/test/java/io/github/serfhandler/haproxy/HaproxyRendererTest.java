@@ -177,8 +177,8 @@ class HaproxyRendererTest {
                 .lines()
                 .filter(line -> line.startsWith("    server ")))
         .containsExactly(
-            "    server a:80 10.0.0.2:80 weight 100 check",
-            "    server a:80-2001_db8__1 [2001:db8::1]:80 weight 100 check");
+            "    server a:80 10.0.0.2:80 id 141902 weight 100 check",
+            "    server a:80-2001_db8__1 [2001:db8::1]:80 id 218937 weight 100 check");
   }
 
   private static String render(Renderer renderer, Snapshot snapshot) {
@@ -238,7 +238,7 @@ class HaproxyRendererTest {
                         HaproxySnapshots.alive("b", "10.0.0.1", "svc=shop/web:80")))
                 .lines()
                 .filter(line -> line.startsWith("    server ")))
-        .containsExactly("    server a:80 10.0.0.1:80 weight 100 check");
+        .containsExactly("    server a:80 10.0.0.1:80 id 141902 weight 100 check");
   }
 
   @Test
@@ -251,15 +251,15 @@ class HaproxyRendererTest {
                     "a", "10.0.0.1", "svc=shop/web:80,shop/worker", "down=shop/web,shop/worker"),
                 up))
         .containsExactly(
-            "    server a:80 10.0.0.1:80 weight 0 check disabled",
-            "    server b:80 10.0.0.2:80 weight 100 check");
+            "    server a:80 10.0.0.1:80 id 141902 weight 0 check disabled",
+            "    server b:80 10.0.0.2:80 id 748687 weight 100 check");
     // Another node has the same address in service.
     assertThat(
             servers(
                 HaproxySnapshots.alive(
                     "a", "10.0.0.1", "svc=shop/web:10.0.0.2:80", "down=shop/web"),
                 up))
-        .containsExactly("    server a:80 10.0.0.2:80 weight 100 check");
+        .containsExactly("    server a:80 10.0.0.2:80 id 141902 weight 100 check");
   }
 
   @Test

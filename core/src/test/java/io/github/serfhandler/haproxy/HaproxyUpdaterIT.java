@@ -322,6 +322,37 @@ class HaproxyUpdaterIT {
     }
   }
 
+  @Test
+  @SuppressWarnings("try")
+  void waitsForAddressesThatHaproxyAppliesLate() throws Exception {
+    try (LateAddressSocket unused = new LateAddressSocket(dir.resolve("l"), dir.resolve("s"), 3)) {
+      Result result =
+          updaterAt("l", Duration.ofMinutes(1)).update(HaproxySnapshots.of(at(one), at(two)));
+
+      assertThat(done(result)).isEqualTo("addr, addr, ready, weight, ready, weight");
+      assertThat(List.of(get("/"), get("/"))).containsExactlyInAnyOrder(one.host(), two.host());
+    }
+  }
+
+  @Test
+  @SuppressWarnings("try")
+  void reportsAnAddressThatHaproxyNeverApplies() throws Exception {
+    try (LateAddressSocket unused =
+        new LateAddressSocket(dir.resolve("l"), dir.resolve("s"), Integer.MAX_VALUE)) {
+      HaproxyUpdater updater = updaterAt("l", Duration.ofSeconds(5));
+
+      assertThatThrownBy(() -> updater.update(HaproxySnapshots.of(at(one))))
+          .isInstanceOf(LiveUpdateException.class)
+          .hasMessageContaining("HAProxy ignores the command");
+      assertThat(servers()).allMatch(RunningServer::isMaint);
+    }
+  }
+
+  private HaproxyUpdater updaterAt(String socket, Duration timeout) {
+    return new HaproxyUpdater(
+        HaproxySettings.builder().socket(dir.resolve(socket)).build(), timeout, time::get);
+  }
+
   private void write(Snapshot snapshot) throws IOException {
     Files.writeString(dir.resolve("cfg"), HaproxySnapshots.render(settings, snapshot));
   }
