@@ -165,17 +165,20 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   private static RequestHandler checked(RequestHandler handler) {
-    return request -> {
-      try {
-        return handler.handle(request);
-      } catch (NotAllowedException e) {
-        throw new HttpException(403, String.valueOf(e.getMessage()));
-      } catch (IllegalArgumentException e) {
-        throw new HttpException(400, String.valueOf(e.getMessage()));
-      } catch (StoreException e) {
-        throw new HttpException(500, String.valueOf(e.getMessage()));
-      }
-    };
+    return request -> withHttpErrors(() -> handler.handle(request));
+  }
+
+  /** Runs an action, and gives each expected failure its HTTP status and its own message. */
+  private static <T> T withHttpErrors(Supplier<T> action) {
+    try {
+      return action.get();
+    } catch (NotAllowedException e) {
+      throw new HttpException(403, String.valueOf(e.getMessage()));
+    } catch (IllegalArgumentException e) {
+      throw new HttpException(400, String.valueOf(e.getMessage()));
+    } catch (StoreException e) {
+      throw new HttpException(500, String.valueOf(e.getMessage()));
+    }
   }
 
   private static ServerResponse done() {
@@ -237,12 +240,14 @@ public final class RegistrationApi implements AutoCloseable {
     return names
         .place(body.text("Address"), request.sender().allowed())
         .thenApply(
-            place -> {
-              register(request.sender(), body, product, place, isReplacing);
-              reportUnknown(request, /* isCheck= */ false);
-              names.follow();
-              return done();
-            });
+            place ->
+                withHttpErrors(
+                    () -> {
+                      register(request.sender(), body, product, place, isReplacing);
+                      reportUnknown(request, /* isCheck= */ false);
+                      names.follow();
+                      return done();
+                    }));
   }
 
   private void register(
@@ -251,35 +256,31 @@ public final class RegistrationApi implements AutoCloseable {
       String product,
       HostNames.Place place,
       boolean isReplacing) {
-    try {
-      synchronized (openAccess) {
-        LocalService registered = body.service(product, place.address());
-        if (!place.isKnown()) {
-          registered = atLastAddress(body, registered);
-        }
-        LocalService service =
-            isReplacing ? registered : services.registrar().withSeparateChecks(registered);
-        if (!sender.allowed()) {
-          openAccess.requireOwn(service);
-        }
-        services.registrar().register(service, owner(sender));
-        if (service.details().isUnresolved()) {
-          warnOnce(
-              "%s is announced when its Address %s can be resolved"
-                  .formatted(
-                      SafeText.quote(service.registeredName()),
-                      SafeText.quote(service.details().address())));
-        }
-        if (!service.registeredName().equals(service.name())) {
-          warnOnce(
-              "%s has the name %s in files, tags and commands, which need 1 to 63 of A-Z a-z 0-9 . _ -"
-                  .formatted(SafeText.quote(service.registeredName()), service.name()));
-        }
+    synchronized (openAccess) {
+      LocalService registered = body.service(product, place.address());
+      if (!place.isKnown()) {
+        registered = atLastAddress(body, registered);
       }
-    } catch (NotAllowedException e) {
-      throw new HttpException(403, String.valueOf(e.getMessage()));
-    } catch (IllegalArgumentException e) {
-      throw new HttpException(400, String.valueOf(e.getMessage()));
+      LocalService service =
+          isReplacing
+              ? registered
+              : services.registrar().withSeparateChecks(registered, owner(sender));
+      if (!sender.allowed()) {
+        openAccess.requireOwn(service);
+      }
+      services.registrar().register(service, owner(sender));
+      if (service.details().isUnresolved()) {
+        warnOnce(
+            "%s is announced when its Address %s can be resolved"
+                .formatted(
+                    SafeText.quote(service.registeredName()),
+                    SafeText.quote(service.details().address())));
+      }
+      if (!service.registeredName().equals(service.name())) {
+        warnOnce(
+            "%s has the name %s in files, tags and commands, which need 1 to 63 of A-Z a-z 0-9 . _ -"
+                .formatted(SafeText.quote(service.registeredName()), service.name()));
+      }
     }
   }
 

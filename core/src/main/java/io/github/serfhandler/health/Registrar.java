@@ -73,10 +73,11 @@ public final class Registrar {
       Optional<Registration> old = tags.announced(service.id());
       boolean isUnverified = !by.isTrusted() && ownProducts().isEmpty();
       String place = registrations.resolved(service).toString();
-      // What the tags still say of a service that has deregistered is no state of a new one.
+      // The tags may still show the state of a deregistered service, or of another user's.
       boolean isLeftOver =
           tags.own().services().contains(place)
-              && registrations.all().stream().noneMatch(one -> one.place().equals(place));
+              && (registrations.all().stream().noneMatch(one -> one.place().equals(place))
+                  || registrations.isTakeover(service, by));
       Registration added = registrations.register(service, by, isUnverified);
       added.followsEnded = isLeftOver;
       if (!isLeftOver) {
@@ -94,11 +95,13 @@ public final class Registrar {
   }
 
   /** Returns a service with the checks that were registered separately for the same ID. */
-  public LocalService withSeparateChecks(LocalService service) {
+  public LocalService withSeparateChecks(LocalService service, Owner by) {
     synchronized (services) {
       Registration old = registrations.find(service.id());
       List<CheckSpec> checks = new ArrayList<>(service.checks());
-      for (CheckSpec check : old == null ? List.<CheckSpec>of() : old.service.checks()) {
+      List<CheckSpec> inherited =
+          old != null && old.passesStateTo(by) ? old.service.checks() : List.of();
+      for (CheckSpec check : inherited) {
         if (check.options().separate() && !service.hasCheck(check.id())) {
           checks.add(check);
         }

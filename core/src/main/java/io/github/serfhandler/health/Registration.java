@@ -107,6 +107,15 @@ final class Registration {
     return known;
   }
 
+  /**
+   * Returns whether a registration that replaces this one inherits its checks and their states. It
+   * does not if this owner could not change it: a local user could otherwise register first, and
+   * decide the health of a service that root registers later.
+   */
+  boolean passesStateTo(Owner successor) {
+    return owner().mayChange(successor);
+  }
+
   Owner owner() {
     return entry.owner();
   }

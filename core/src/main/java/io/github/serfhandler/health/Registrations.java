@@ -384,13 +384,20 @@ final class Registrations {
 
   private Registration create(Entry entry, @Nullable Registration old, boolean isRestored) {
     LocalService service = entry.service();
-    return new Registration(entry, resolved(service), checks.checks(service, old, isRestored));
+    Registration predecessor = old != null && old.passesStateTo(entry.owner()) ? old : null;
+    return new Registration(
+        entry, resolved(service), checks.checks(service, predecessor, isRestored));
+  }
+
+  /** Returns whether a service would replace a registration whose state it must not inherit. */
+  boolean isTakeover(LocalService service, Owner by) {
+    return replacedBy(service).stream().anyMatch(old -> !old.passesStateTo(by));
   }
 
   /**
    * Adds a service of the API.
    *
-   * @param by who does so; what it replaces keeps its user
+   * @param by the sender, which owns the registration whoever owned the one that it replaces
    * @param isUnverified whether the products of the node are not known yet
    * @throws IllegalArgumentException if there are too many, or it comes from the settings
    * @throws StoreException if it would be lost with this process; then nothing has changed
@@ -402,11 +409,7 @@ final class Registrations {
           "this node has " + MAX_SERVICES + " services already; deregister some of them");
     }
     List<Registration> replaced = replacedBy(service);
-    String user = by.user();
-    for (Registration other : replaced) {
-      user = other.owner().user().isEmpty() ? user : other.owner().user();
-    }
-    Entry entry = new Entry(service, new Owner(by.isTrusted(), user), isUnverified);
+    Entry entry = new Entry(service, by, isUnverified);
     Registration old = services.get(service.id());
     if (old == null && !replaced.isEmpty()) {
       old = replaced.get(0);

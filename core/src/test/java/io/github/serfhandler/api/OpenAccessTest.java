@@ -90,9 +90,9 @@ class OpenAccessTest {
       known.drainer().drain("shop/web:80", "", WEB);
       known.drainer().undrain("shop/web:80", Owner.OPERATOR);
     }
-    // Root may change it for him.
+    // Root may replace the registration, and then owns it.
     services.registrar().register(service("web", 82), new Owner(true, "root"));
-    assertThat(services.drainer().mayChange("shop/web:82", WEB)).isTrue();
+    assertThat(services.drainer().mayChange("shop/web:82", WEB)).isFalse();
     assertThat(services.drainer().mayChange("shop/web:82", OTHER)).isFalse();
   }
 

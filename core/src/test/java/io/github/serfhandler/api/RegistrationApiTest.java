@@ -11,6 +11,7 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.health.CheckKind;
 import io.github.serfhandler.health.CheckSpec;
 import io.github.serfhandler.health.HealthStatus;
@@ -36,6 +37,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -54,6 +56,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -141,6 +144,30 @@ class RegistrationApiTest {
     HttpResponse<String> response = send("PUT", "/v1/agent/" + path, body);
     assertThat(response.body()).isEmpty();
     assertThat(response.statusCode()).isEqualTo(200);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {
+        "service/register | {'Name': 'db', 'Port': 5432}",
+        "service/register | {'Name': 'db', 'Port': 5432, 'Address': 'localhost'}",
+        "check/register | {'Name': 'alive', 'ServiceID': 'web', 'TTL': '1h'}"
+      })
+  void namesTheFileThatCannotBeWritten(String path, String body, @TempDir Path folder)
+      throws Exception {
+    services.open(new FileStore(Clock.systemUTC(), notice -> {}), folder);
+    put("service/register", "{'Name': 'web', 'Port': 80}");
+    Path file = folder.resolve(".serf-handler/registrations.json");
+    Files.delete(file);
+    Files.createDirectories(file.resolve("obstacle"));
+
+    HttpResponse<String> response = send("PUT", "/v1/agent/" + path, body);
+
+    assertThat(response.statusCode()).isEqualTo(500);
+    assertThat(response.body()).contains(file.toString());
+    assertThat(services.services()).hasSize(1);
   }
 
   private JsonValue get(String path) throws IOException, InterruptedException {

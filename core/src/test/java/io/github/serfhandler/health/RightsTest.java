@@ -244,6 +244,31 @@ class RightsTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"root, alice", "root, other", "token, alice", "api.allow, other"})
+  void aRegistrationBelongsToItsSenderAndInheritsNothingFromAnotherUser(String sender, String id) {
+    String register = "PUT /v1/agent/service/register";
+    String failing = " {'Name': 'trap', 'ServiceID': 'alice', 'TTL': '1m', 'Status': 'critical'}";
+    assertThat(send("alice", "PUT /v1/agent/check/register", failing, "alice")).isEqualTo(200);
+    assertThat(send("alice", "PUT /v1/agent/service/maintenance/", "$ID?enable=true", "alice"))
+        .isEqualTo(200);
+    assertThat(of(List.of("alice"))).anyMatch(text -> text.endsWith("is down"));
+
+    String samePlace =
+        " {'ID': '%s', 'Name': 'alice', 'Port': $PORT, 'Check': {'CheckID': 'own', 'TTL': '1m', 'Status': 'passing'}}";
+    assertThat(send(sender, register, samePlace.formatted(id), "alice")).isEqualTo(200);
+
+    assertThat(of(List.of("alice"))).noneMatch(text -> text.endsWith("is down"));
+    ServiceState state = services.service(id).orElseThrow();
+    assertThat(state.status()).isEqualTo(HealthStatus.PASSING);
+    assertThat(state.drained()).isFalse();
+    assertThat(send("alice", register, samePlace.formatted(id), "alice")).isEqualTo(403);
+    assertThat(send("alice", "PUT /v1/agent/check/fail/", "own", id)).isEqualTo(403);
+    assertThat(send("alice", "PUT /v1/agent/service/maintenance/", "$ID?enable=true", id))
+        .isEqualTo(403);
+    assertThat(send("alice", "PUT /v1/agent/service/deregister/", "$ID", id)).isEqualTo(403);
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "port, anybody",
     "bob, anybody",
