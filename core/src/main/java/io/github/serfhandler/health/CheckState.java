@@ -9,7 +9,7 @@ import java.time.Instant;
  * @param serviceId the ID of its service
  * @param output the last result in one line, at most 500 characters; empty before the first
  * @param since when it got this status
- * @param problem why the check itself cannot run, which does not change its status; otherwise empty
+ * @param problem why the check itself cannot run; otherwise empty
  */
 public record CheckState(
     CheckSpec check,

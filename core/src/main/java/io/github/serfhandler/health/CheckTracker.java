@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The first result counts at once. After that a check fails after {@code fall} failures in a row
  * and passes again after {@code rise} successes. What a service reports itself always counts at
- * once. A check that cannot run keeps its status; one without a result passes then, since the
- * service is not at fault.
+ * once. A check that cannot run keeps its status. If it has no result yet, it is critical, because
+ * nothing shows that the service is healthy.
  *
  * <p>A service that is new, or was restarted by hand, begins anew: all results count at once until
  * it works, and the check runs again after 1, 2, 4, … seconds, however long its interval is. So one
@@ -120,7 +120,7 @@ final class CheckTracker {
 
   /** Returns whether the service has not worked since its start. One that is told does not know. */
   boolean isStarting() {
-    return phase != Phase.SETTLED && problem.isEmpty();
+    return phase != Phase.SETTLED && (problem.isEmpty() || hasNeverRun());
   }
 
   /**
@@ -192,11 +192,17 @@ final class CheckTracker {
   }
 
   HealthStatus status() {
-    return status == HealthStatus.PENDING && !problem.isEmpty() ? HealthStatus.PASSING : status;
+    return hasNeverRun() ? HealthStatus.CRITICAL : status;
+  }
+
+  /** Returns whether the check could not run, and has no earlier result. */
+  private boolean hasNeverRun() {
+    return status == HealthStatus.PENDING && !problem.isEmpty();
   }
 
   CheckState state() {
-    return new CheckState(spec, serviceId, status(), output, since, problem);
+    return new CheckState(
+        spec, serviceId, status(), hasNeverRun() ? problem : output, since, problem);
   }
 
   /** Takes a result. */

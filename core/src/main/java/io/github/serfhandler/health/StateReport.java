@@ -174,7 +174,10 @@ record StateReport(
       return "check failed at %s: %s"
           .formatted(ServiceFiles.time(state.since()), CheckSecrets.withoutValues(state.reason()));
     }
-    return state.reason().isEmpty() ? RETURNS : state.reason();
+    if (state.drained()) {
+      return state.reason().isEmpty() ? RETURNS : state.reason(); // An operator wrote it.
+    }
+    return state.reason().isEmpty() ? RETURNS : CheckSecrets.withoutValues(state.reason());
   }
 
   /** Returns the registered service that an entry of the tags describes; null if there is none. */

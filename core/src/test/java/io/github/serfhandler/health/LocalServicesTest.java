@@ -344,7 +344,9 @@ class LocalServicesTest {
     first.registrar().register(web(8080, http(1)));
     first.registrar().addCheck("web-8080", http(2), Owner.TRUSTED);
     LocalServices second = open(folder);
-    second.registrar().register(second.registrar().withSeparateChecks(web(8080, http(3))));
+    second
+        .registrar()
+        .register(second.registrar().withSeparateChecks(web(8080, http(3)), Owner.TRUSTED));
     assertThat(second.checks())
         .extracting(one -> one.check().id())
         .containsExactly("http3", "http2");
@@ -624,14 +626,27 @@ class LocalServicesTest {
   }
 
   @Test
-  void announcesANewServiceWhoseCheckCannotRun() {
+  void aCheckThatHasNeverRunDoesNotPass() {
     services.registrar().register(web(8080, http(1)));
     assertThat(plan(EMPTY)).doesNotContainKey("svc");
     run(CheckResult.problem("cannot start ok"));
-    assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:8080").doesNotContainKey("down");
+    assertThat(only().status()).isEqualTo(CRITICAL);
+    assertThat(only().reason()).isEqualTo("cannot start ok");
+    assertThat(new ServiceTags(plan(EMPTY)).services("shop/web:8080"))
+        .singleElement()
+        .matches(service -> service.down() && service.starting(), "down, and not for fail-open");
     clock.advance(Duration.ofSeconds(1));
-    run(CheckResult.of(CRITICAL, "the first result counts at once"));
-    assertThat(plan(EMPTY)).containsEntry("down", "shop/web:8080");
+    run(CheckResult.of(PASSING, "the first result applies at once"));
+    assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:8080").doesNotContainKey("down");
+  }
+
+  @ParameterizedTest
+  @EnumSource(HealthStatus.class)
+  void theReasonForOtherNodesIsMaskedInEveryStatus(HealthStatus status) {
+    ServiceState state =
+        new ServiceState(web(80), status, "slow dsn=Zq7", clock.instant(), /* drained= */ false);
+
+    assertThat(StateReport.downReason(state)).endsWith("slow dsn=***");
   }
 
   @Test
@@ -1073,7 +1088,7 @@ class LocalServicesTest {
     assertThat(second.next(failed).inUse()).hasSize(2);
   }
 
-  /** Somebody may have corrected the check meanwhile. */
+  /** The check may have been corrected meanwhile, but it has to run to show that. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aFailedCheckOfTheNodeCountsUntilItHasRunAgain(boolean canRun, @TempDir Path folder)
@@ -1089,7 +1104,7 @@ class LocalServicesTest {
     assertThat(second.next(failed).inUse()).isEmpty();
     CheckResult result = canRun ? CheckResult.of(PASSING, "") : CheckResult.problem("no such host");
     second.start().forEach(check -> second.finish(check, result));
-    assertThat(second.next(failed).inUse()).hasSize(1);
+    assertThat(second.next(failed).inUse()).hasSize(canRun ? 1 : 0);
   }
 
   /** It would be deregistered in the end, or stay out of use after the node's check is removed. */
