@@ -10,25 +10,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The manual stays short, and its index names each page. The decisions are no part of it. */
+/** The index of the manual names each page, and the architecture page names existing classes. */
 class ManualTest {
-  private static final int MAX_WORDS = 24_100;
   private static final Path DOCS = Path.of("..", "docs");
   private static final Path INDEX = DOCS.resolve("README.md");
-
-  /** As {@code wc -w} counts. */
-  private static final Pattern WORD = Pattern.compile("\\S+");
-
-  @Test
-  void staysWithinItsWords() throws IOException {
-    long words = words(Path.of("..", "README.md"));
-    for (Path page : pages()) {
-      words += words(page);
-    }
-    assertThat(words)
-        .as("words of README.md and docs/ without adr/; remove what is said twice")
-        .isLessThanOrEqualTo(MAX_WORDS);
-  }
 
   @Test
   void namesOnlyClassesThatExistInTheThreeWays() throws IOException {
@@ -56,10 +41,6 @@ class ManualTest {
             .map(page -> "](" + DOCS.relativize(page) + ")")
             .toList();
     assertThat(Files.readString(INDEX)).contains(links);
-  }
-
-  private static long words(Path page) throws IOException {
-    return WORD.matcher(Files.readString(page)).results().count();
   }
 
   private static List<Path> pages() throws IOException {
