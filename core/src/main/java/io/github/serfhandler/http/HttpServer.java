@@ -66,6 +66,8 @@ import org.jspecify.annotations.Nullable;
  * the token, and whether a web page in a browser has sent them. Requests that wait hold no thread.
  */
 public final class HttpServer implements AutoCloseable {
+  private static final String STOPPING = "serf-handler is stopping";
+
   /** Requests that wait for a change get 4 of 5 connections at most. */
   private static final int WAITING_SHARE = 4;
 
@@ -411,7 +413,7 @@ public final class HttpServer implements AutoCloseable {
   }
 
   private static void endForStop(CompletableFuture<ServerResponse> answer) {
-    boolean unused = answer.complete(ServerResponse.text(503, "serf-handler is stopping"));
+    boolean unused = answer.complete(ServerResponse.text(503, STOPPING));
   }
 
   /** Checks the requests, and passes them to the handlers. */
@@ -723,6 +725,9 @@ public final class HttpServer implements AutoCloseable {
                 // A proxy's cache would give it to the next request too, which has the token.
                 Map.of(ApiToken.CHALLENGE, token.challenge(), "Cache-Control", "no-store"));
       }
+      if (closing) { // The shutdown interrupts handlers and rejects their tasks.
+        return ServerResponse.text(503, STOPPING);
+      }
       log.log(
           Level.ERROR, "internal error in a request to " + request.getHttpURI().getPath(), cause);
       return ServerResponse.text(500, "internal error; see the log of serf-handler");
@@ -798,8 +803,8 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  /** Answers invalid requests with a line of text. */
-  private static final class PlainErrors extends ErrorHandler {
+  /** Writes the errors that Jetty itself finds, such as invalid requests, as one line of text. */
+  private final class PlainErrors extends ErrorHandler {
     @Override
     protected void generateResponse(
         Request request,
@@ -808,8 +813,14 @@ public final class HttpServer implements AutoCloseable {
         String message,
         Throwable cause,
         Callback callback) {
+      String text = message;
+      // Jetty reports a request whose connection it closes during the shutdown with status 500.
+      if (closing && code == 500) {
+        response.setStatus(503);
+        text = STOPPING;
+      }
       response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain; charset=utf-8");
-      response.write(true, BufferUtil.toBuffer(message + "\n", UTF_8), callback);
+      response.write(true, BufferUtil.toBuffer(text + "\n", UTF_8), callback);
     }
   }
 }

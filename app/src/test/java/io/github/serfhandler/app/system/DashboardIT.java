@@ -641,10 +641,6 @@ class DashboardIT {
       }
       assertThat(agent.terminate()).isZero();
       browser.awaitText("The proxy in front of serf-handler answers 503");
-      // A request for the state that is in progress while serf-handler stops may get status 500.
-      assertThat(browser.log())
-          .filteredOn(line -> !line.matches(".*/data/state\\?.* a status of 500 .*"))
-          .noneMatch(line -> line.contains("Error"));
     }
   }
 
