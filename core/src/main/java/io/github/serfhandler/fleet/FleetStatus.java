@@ -45,7 +45,7 @@ public record FleetStatus(
     ports = Map.copyOf(ports);
   }
 
-  /** Returns the same if it is known by now that serf-handler runs on a node. */
+  /** Returns the same result without the silence of a node, because that silence is outdated. */
   FleetStatus heard(String node) {
     if (!asked.contains(node) || answers.containsKey(node)) {
       return this;

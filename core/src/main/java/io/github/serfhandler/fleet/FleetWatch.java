@@ -1,6 +1,7 @@
 package io.github.serfhandler.fleet;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
@@ -136,9 +137,16 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   @GuardedBy("this")
   private long share = -1;
 
-  /** Who has asked since the last question began, and so runs by now. */
+  /**
+   * The nodes whose silence in the last query is outdated: since it began, they have sent a query
+   * themselves, or their member status, tags or services have changed, as during a reboot.
+   */
   @GuardedBy("this")
-  private final Set<String> askers = new HashSet<>();
+  private final Set<String> changed = new HashSet<>();
+
+  /** Whether a query of all nodes is in progress. */
+  @GuardedBy("this")
+  private boolean isAsking;
 
   /** When the question of {@link #status} was asked. */
   @GuardedBy("this")
@@ -243,6 +251,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
   @Override
   public void passed(PassResult result) {
     synchronized (this) {
+      forgetSilenceOfChangedNodes(result.snapshot().catalog());
       snapshot = result.snapshot();
       known = known.next(snapshot.self(), snapshot.catalog(), isOtherAgent, clock.millis());
       if (!worker.isStarted()) {
@@ -257,6 +266,21 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
       serfOnly.look();
     }
     isOtherAgent = false;
+  }
+
+  @GuardedBy("this")
+  private void forgetSilenceOfChangedNodes(Catalog next) {
+    for (String name : isAsking ? known.nodes().keySet() : status.silent()) {
+      if (!snapshot.catalog().node(name).equals(next.node(name))) {
+        forgetSilence(name);
+      }
+    }
+  }
+
+  @GuardedBy("this")
+  private void forgetSilence(String node) {
+    status = status.heard(node);
+    changed.add(node);
   }
 
   /**
@@ -343,7 +367,8 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
       nodes = known;
       askedAt = now;
       share = -1;
-      askers.clear();
+      changed.clear();
+      isAsking = true;
     }
     try (SerfClient client = agent.get()) {
       StatusQuery query = new StatusQuery(client, seen, nodes);
@@ -362,6 +387,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
       log.log(Level.DEBUG, "cannot ask the other nodes how they are: " + e.getMessage());
     }
     synchronized (this) {
+      isAsking = false;
       if (due == null && (isRecent(watchedAt) || !hasAnswers)) {
         due = askedAt + PAUSE_NANOS;
       } else if (due == null && isRecent(lookedAt) && !status.problems(snapshot).isEmpty()) {
@@ -392,7 +418,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     hasAnswers = true;
     status = answers;
     found = answers.found();
-    askers.forEach(asker -> status = status.heard(asker));
+    changed.forEach(node -> status = status.heard(node));
     statusAt = askedAt;
   }
 
@@ -423,8 +449,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
     KnownNodes nodes;
     synchronized (this) {
       known = known.answering(Set.of(asker));
-      status = status.heard(asker);
-      askers.add(asker);
+      forgetSilence(asker);
       seen = snapshot;
       nodes = known;
     }

@@ -1,6 +1,7 @@
 package io.github.serfhandler.fleet;
 
 import static io.github.serfhandler.client.MemberStatus.ALIVE;
+import static io.github.serfhandler.client.MemberStatus.FAILED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,6 +9,7 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.config.Key;
@@ -15,6 +17,7 @@ import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -32,6 +35,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -69,6 +73,12 @@ class FleetWatchTest {
   /** How many questions web3 misses. */
   private final AtomicInteger missed = new AtomicInteger();
 
+  /** Runs once, before the agent responds to the next status query. */
+  private final AtomicReference<Runnable> duringNextQuery = new AtomicReference<>(() -> {});
+
+  /** The status queries that the agent has handled. */
+  private final AtomicInteger handled = new AtomicInteger();
+
   private int questions;
 
   @BeforeEach
@@ -82,7 +92,9 @@ class FleetWatchTest {
             exchange.reply(Records.done());
             return;
           }
+          duringNextQuery.getAndSet(() -> {}).run();
           boolean isMissed = missed.getAndUpdate(rest -> Math.max(0, rest - 1)) > 0;
+          handled.incrementAndGet();
           for (String node : List.of("web1", "web2", isMissed ? "web1" : "web3")) {
             exchange.reply(
                 Records.response(
@@ -104,9 +116,12 @@ class FleetWatchTest {
   }
 
   private static PassResult three(Member self) {
+    return three(self, node("web3"));
+  }
+
+  private static PassResult three(Member self, Member web3) {
     return new PassResult(
-        new Snapshot(
-            "web1", Catalog.of(List.of(self, node("web2"), node("web3"))), View.EMPTY, Map.of()),
+        new Snapshot("web1", Catalog.of(List.of(self, node("web2"), web3)), View.EMPTY, Map.of()),
         List.of(),
         List.of(),
         List.of(),
@@ -147,12 +162,7 @@ class FleetWatchTest {
     clock.advance(later);
     watch.look(/* isUrgent= */ true);
     questions += asked;
-    await()
-        .untilAsserted(
-            () ->
-                assertThat(agent.requests("query"))
-                    .filteredOn(query -> NodeStatus.QUERY.equals(query.field("Name")))
-                    .hasSize(questions));
+    await().untilAsserted(() -> assertThat(handled).hasValue(questions));
   }
 
   private void awaitProblem(String start) {
@@ -180,6 +190,53 @@ class FleetWatchTest {
     awaitProblem("web3: serf-handler does not answer");
     look(Duration.ofSeconds(5), 1);
     await().untilAsserted(() -> assertThat(problems.look("web1")).isEmpty());
+  }
+
+  @Test
+  void forgetsTheSilenceOfANodeThatFailedAndCameBack() {
+    awaitSilenceOfWeb3();
+    watch.passed(three(node("web1"), web3(FAILED, Map.of())));
+    watch.passed(THREE);
+    assertThat(problems.look("web1")).isEmpty();
+  }
+
+  @Test
+  void forgetsTheSilenceOfANodeWhoseTagsHaveChanged() {
+    awaitSilenceOfWeb3();
+    watch.passed(THREE);
+    assertThat(problems.look("web1")).hasSize(1);
+    watch.passed(three(node("web1"), web3(ALIVE, Map.of("svc", "shop/web:80"))));
+    assertThat(problems.look("web1")).isEmpty();
+  }
+
+  @Test
+  void ignoresTheSilenceOfANodeThatRebootedDuringTheQuery() {
+    look(Duration.ZERO, 1);
+    look(Duration.ofSeconds(5), 1);
+    duringNextQuery.set(
+        () -> {
+          watch.passed(three(node("web1"), web3(FAILED, Map.of())));
+          watch.passed(THREE);
+        });
+    missed.set(4);
+    look(Duration.ofSeconds(5), 4);
+    // The next query starts only after the result of the previous one has been accepted.
+    AtomicReference<List<Problem>> shown = new AtomicReference<>();
+    duringNextQuery.set(() -> shown.set(problems.look("web1")));
+    look(Duration.ofSeconds(5), 1);
+    assertThat(shown.get()).isEmpty();
+  }
+
+  private void awaitSilenceOfWeb3() {
+    look(Duration.ZERO, 1);
+    look(Duration.ofSeconds(5), 1);
+    missed.set(4);
+    look(Duration.ofSeconds(5), 4);
+    awaitProblem("web3: serf-handler does not answer");
+  }
+
+  private static Member web3(MemberStatus status, Map<String, String> tags) {
+    return new Member("web3", SERF.getInetAddress(), SERF.getLocalPort(), tags, status);
   }
 
   @Test
