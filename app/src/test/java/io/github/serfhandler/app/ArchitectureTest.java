@@ -154,7 +154,8 @@ class ArchitectureTest {
                       "problem")),
               Map.entry(
                   "metrics",
-                  List.of("client", "catalog", "discovery", "files", "http", "render"))));
+                  List.of(
+                      "client", "catalog", "discovery", "files", "http", "problem", "render"))));
 
   /** The type of a parameter in programs that were written with an earlier version. */
   @SuppressWarnings("deprecation")

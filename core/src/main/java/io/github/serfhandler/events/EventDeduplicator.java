@@ -10,6 +10,7 @@ import io.github.serfhandler.client.UnknownEvent;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.events.AgentConnection.EventCounters;
 import io.github.serfhandler.handler.Messages;
+import io.github.serfhandler.util.Incident;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -33,6 +34,9 @@ import java.util.function.Supplier;
  * newest events seen: an agent that has joined other nodes and is still behind belongs to a cluster
  * that was restarted, and everything is forgotten. An agent that knows no other node can receive
  * old events only during the first seconds, while they are still gossiped.
+ *
+ * <p>{@link NodeQueries} are never dropped. Responding twice is harmless, and after a restart they
+ * often repeat the time, name and payload of an earlier query.
  */
 final class EventDeduplicator {
   private static final int MAX_EVENTS = 4096;
@@ -114,7 +118,10 @@ final class EventDeduplicator {
       }
       return false;
     }
-    if (cameBefore(key) && !(checkClocks() && !isGossiped()) && cameBefore(key)) {
+    if (!NodeQueries.contains(event)
+        && cameBefore(key)
+        && !(checkClocks() && !isGossiped())
+        && cameBefore(key)) {
       counters.duplicates.incrementAndGet();
       log.log(Level.INFO, Messages.of(event) + " is a duplicate and is ignored");
       return false;
@@ -138,7 +145,8 @@ final class EventDeduplicator {
     }
     counters.gaps.incrementAndGet();
     counters.missed.addAndGet(gap.lost());
-    log.log(Level.WARNING, gap.lost() + " user events and queries arrived too fast and are lost");
+    String summary = "user events and queries arrived too fast and are lost";
+    log.log(Level.WARNING, Incident.loss(summary, gap.lost() + " " + summary));
   }
 
   /** Whether other nodes may still be gossiping events of the time before this connection. */

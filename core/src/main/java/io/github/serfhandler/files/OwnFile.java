@@ -3,6 +3,7 @@ package io.github.serfhandler.files;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.Incident;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -68,7 +69,8 @@ public final class OwnFile {
       Optional<byte[]> bytes = store.read(file, MAX_BYTES);
       return bytes.isPresent() ? parser.apply(JsonValue.parse(bytes.get())) : missing;
     } catch (StoreException | JsonException | IllegalArgumentException | DateTimeException e) {
-      log.log(Level.WARNING, "ignoring the saved state in " + file + ": " + e.getMessage());
+      String summary = "ignoring the saved state in " + file;
+      log.log(Level.WARNING, Incident.fallback(summary, summary + ": " + e.getMessage()));
       return missing;
     }
   }

@@ -6,6 +6,7 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,6 +23,9 @@ import java.util.stream.Collectors;
  * A machine that was drained before its reboot fails like any other.
  */
 public final class AbsentNodes {
+  /** How long a drained machine may stay off before that is a warning. */
+  private static final Duration MAX_REBOOT = Duration.ofMinutes(15);
+
   private AbsentNodes() {}
 
   /**
@@ -69,6 +73,31 @@ public final class AbsentNodes {
     return names.stream()
         .filter(name -> catalog.node(name).filter(AbsentNodes::isDrained).isPresent())
         .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /**
+   * Returns a warning for the drained nodes that failed more than 15 minutes ago, and a note for
+   * the other drained nodes.
+   *
+   * @param now in milliseconds since 1970
+   */
+  static List<Problem> ofDrained(Set<String> drained, KnownNodes known, long now) {
+    Set<String> recent = new TreeSet<>(drained);
+    recent.removeIf(name -> known.failedFor(name, now).compareTo(MAX_REBOOT) > 0);
+    Set<String> overdue = new TreeSet<>(drained);
+    overdue.removeAll(recent);
+    List<Problem> problems = new ArrayList<>(note(recent));
+    if (!overdue.isEmpty()) {
+      problems.add(
+          Problem.warning(
+                  Kind.NODE, "drained and off for more than " + MAX_REBOOT.toMinutes() + " minutes")
+              .because("the machine has not come back as it would after a reboot")
+              .fix(
+                  "start the machine; if it is gone for good, run: serf force-leave "
+                      + FleetStatus.name(overdue))
+              .on(overdue));
+    }
+    return problems;
   }
 
   /** Returns the note about drained nodes that have failed or do not answer; none without any. */

@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
  *
  * <p>A node that sees no other has this one problem: whatever else it sees follows from that. A
  * drained instance is no problem while others are in service, and the reboot of its node only a
- * note.
+ * note for the first 15 minutes.
  */
 public final class ClusterProblems {
   /** The text of the problem of a node that is alone although it knows others. */
@@ -146,10 +146,18 @@ public final class ClusterProblems {
       problems.addAll(ForgottenDrains.of(snapshot.catalog(), evidence.reasons, now));
     }
     addTags();
+    if (alive > KnownNodes.MAX_NODES) {
+      problems.add(
+          Problem.of(Problem.Severity.NOTE, Kind.NODE, "status does not cover all nodes")
+              .because(
+                  "it queries at most %d of the %d other nodes"
+                      .formatted(KnownNodes.MAX_NODES, alive))
+              .fix("monitor the metrics of each node"));
+    }
   }
 
   private boolean addAlone() {
-    Map<String, String> lost = evidence.known.lost(now);
+    Map<String, String> lost = evidence.known.lost();
     if (alive > 0 || (failed.isEmpty() && lost.isEmpty())) {
       return false;
     }
@@ -159,6 +167,15 @@ public final class ClusterProblems {
       return true;
     }
     long since = evidence.known.since(lost.keySet());
+    if (now - since < KnownNodes.JOIN_MILLIS) {
+      problems.add(
+          Problem.warning(Kind.NODE, ALONE)
+              .because(
+                  "its Serf agent has restarted and not yet rejoined " + Names.of(lost.keySet()))
+              .fix("wait a few seconds")
+              .on(List.of(snapshot.self())));
+      return true;
+    }
     Map<String, String> apart = evidence.known.apart(now);
     problems.add(
         alone
@@ -229,7 +246,7 @@ public final class ClusterProblems {
         });
     Set<String> rebooting = AbsentNodes.drained(snapshot.catalog(), others);
     others.removeAll(rebooting);
-    problems.addAll(AbsentNodes.note(rebooting));
+    problems.addAll(AbsentNodes.ofDrained(rebooting, evidence.known, now));
     if (!others.isEmpty()) {
       Problem failure =
           isMajority() ? Problem.critical(Kind.NODE, FAILED) : Problem.warning(Kind.NODE, FAILED);

@@ -295,7 +295,7 @@ public record FleetStatus(
   /**
    * Returns the name for a command; names of several nodes, or with odd characters, are not for it.
    */
-  private static String name(Set<String> names) {
+  static String name(Set<String> names) {
     String first = names.iterator().next();
     return names.size() == 1 && NameRules.isLegal(first) ? first : "NAME";
   }

@@ -73,6 +73,8 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
 
   private static final long WRITE_NANOS = Duration.ofSeconds(2).toNanos();
 
+  private static final long MINUTE_MILLIS = Duration.ofMinutes(1).toMillis();
+
   private final Supplier<SerfClient> agent;
   private final ProblemList problems;
   private final String version;
@@ -480,7 +482,7 @@ public final class FleetWatch implements FollowListener, AutoCloseable {
             why,
             known,
             status,
-            known.isComplete() ? 0L : now);
+            known.isComplete() ? now / MINUTE_MILLIS : now); // Drains become problems with age.
     if (!basis.equals(clusterBasis)) {
       Evidence evidence = new Evidence(why, known, status.isFailedForOthers(snapshot.self()));
       cluster = ClusterProblems.of(snapshot, evidence, now);

@@ -57,7 +57,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /** How long an agent that was restarted may need to join the others. */
   static final long JOIN_MILLIS = 5_000;
 
-  private static final int MAX_NODES = 1000;
+  /** The number of other nodes that are remembered, and whose status is queried. */
+  static final int MAX_NODES = 1000;
+
   private static final int MAX_TRIED = 20;
   private static final long MAX_MISSING_MILLIS = Duration.ofDays(7).toMillis();
 
@@ -78,6 +80,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    * @param status its last state in the member list
    * @param isListed whether it still is in that list
    * @param since when it left the cluster or the list, in milliseconds since 1970; 0 before that
+   * @param failedAt when this node saw it fail, in milliseconds since 1970; 0 unless it has failed
    * @param hasHandler whether serf-handler has ever answered there how it is
    * @param hasAnswered whether anything has ever answered {@link SerfOnlyWatch} there
    * @param silentUntil until when it counts as a node with only Serf, in milliseconds since 1970; 0
@@ -89,13 +92,16 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       MemberStatus status,
       boolean isListed,
       long since,
+      long failedAt,
       boolean hasHandler,
       boolean hasAnswered,
       long silentUntil,
       Port port) {
 
-    private static Known of(Node node) {
-      return new Known(addressOf(node), node.status(), true, 0, false, false, 0, Port.UNKNOWN);
+    private static Known of(Node node, long now) {
+      long failedAt = node.status() == MemberStatus.FAILED ? now : 0;
+      return new Known(
+          addressOf(node), node.status(), true, 0, failedAt, false, false, 0, Port.UNKNOWN);
     }
 
     private boolean hasLeft() {
@@ -122,7 +128,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
 
     /** Returns the same node as the agent lists it now. */
     private Known as(Node node, long now) {
-      Known next = of(node);
+      Known next = of(node, now);
       boolean stays = next.hasLeft() ? hasLeft() : next.hasFailed() && hasFailed();
       long left = !next.hasLeft() ? 0 : stays ? since : now;
       boolean runs = !isRemoved(node);
@@ -133,6 +139,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           next.status,
           true,
           left,
+          stays && failedAt > 0 ? failedAt : next.failedAt,
           hasHandler && runs,
           hasAnswered && runs,
           isSame ? silentUntil : 0,
@@ -141,20 +148,29 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
 
     private Known missing(MemberStatus last, long now) {
       return new Known(
-          address, last, false, since > 0 ? since : now, hasHandler, hasAnswered, 0, port);
+          address,
+          last,
+          false,
+          since > 0 ? since : now,
+          failedAt,
+          hasHandler,
+          hasAnswered,
+          0,
+          port);
     }
 
     private Known answering() {
-      return new Known(address, status, isListed, since, true, hasAnswered, 0, port);
+      return new Known(address, status, isListed, since, failedAt, true, hasAnswered, 0, port);
     }
 
     private Known asked(boolean answers, long until) {
-      return new Known(address, status, isListed, since, hasHandler, answers, until, port);
+      return new Known(
+          address, status, isListed, since, failedAt, hasHandler, answers, until, port);
     }
 
     private Known with(Port found) {
       return new Known(
-          address, status, isListed, since, hasHandler, hasAnswered, silentUntil, found);
+          address, status, isListed, since, failedAt, hasHandler, hasAnswered, silentUntil, found);
     }
 
     /** Returns whether it is alive, and nothing has ever answered there. */
@@ -163,8 +179,11 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     }
 
     private JsonObject json() {
-      return JsonObject.builder()
-          .put("address", address)
+      JsonObject.Builder json = JsonObject.builder();
+      if (failedAt > 0) {
+        json.put("failed_at", failedAt);
+      }
+      return json.put("address", address)
           .put("status", status.word())
           .put("listed", isListed)
           .put("since", since)
@@ -180,6 +199,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           MemberStatus.ofWord(json.required("status").asText()),
           json.required("listed").asBoolean(),
           json.required("since").asLong(),
+          json.member("failed_at").map(JsonValue::asLong).orElse(0L),
           json.required("handler").asBoolean(),
           json.member("answered").map(JsonValue::asBoolean).orElse(false),
           json.member("silent_until").map(JsonValue::asLong).orElse(0L),
@@ -216,8 +236,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           });
     }
     for (Node node : catalog.nodes()) {
-      if (next.size() < MAX_NODES && !Known.of(node).hasLeft()) {
-        next.putIfAbsent(node.name(), Known.of(node));
+      if (next.size() < MAX_NODES && !Known.of(node, now).hasLeft()) {
+        next.putIfAbsent(node.name(), Known.of(node, now));
       }
     }
     next.remove(agent);
@@ -231,7 +251,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     if (next.values().stream().anyMatch(Known::isAbsent)) {
       Set<String> used = new HashSet<>();
       for (Node node : catalog.nodes()) {
-        if (!Known.of(node).hasLeft()) {
+        if (!Known.of(node, now).hasLeft()) {
           used.add(addressOf(node));
         }
       }
@@ -321,7 +341,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    * those where serf-handler has answered: any member can claim any address.
    */
   Map<String, InetSocketAddress> toTry(long now) {
-    return places((name, known) -> known.hasHandler && (known.isGone(now) || known.hasFailed()));
+    return places(
+        (name, known) ->
+            known.hasHandler && (known.isGone(now) || known.hasFailed() || !known.isListed));
   }
 
   /** Returns the addresses of some nodes where serf-handler has answered before, by name. */
@@ -346,6 +368,12 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     return places;
   }
 
+  /** Returns for how long a node has been failed; zero if it has not, or if that is unknown. */
+  Duration failedFor(String name, long now) {
+    Known known = nodes.get(name);
+    return Duration.ofMillis(known == null || known.failedAt == 0 ? 0 : now - known.failedAt);
+  }
+
   /** Returns whether Serf runs on a node that this one does not see. */
   boolean isOpen(String name) {
     Known known = nodes.get(name);
@@ -361,10 +389,10 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    * Returns the addresses of the nodes that have disappeared without leaving, by name. On this
    * machine, nothing keeps them from being found if they exist.
    */
-  Map<String, String> lost(long now) {
+  Map<String, String> lost() {
     return addresses(
         (name, known) ->
-            known.isGone(now)
+            !known.isListed
                 && !known.hasLeft()
                 && (known.port == Port.OPEN || !isLoopback(known.address)));
   }

@@ -2,10 +2,12 @@ package io.github.serfhandler.metrics;
 
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.problem.Problem;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
@@ -21,7 +23,7 @@ public final class MetricsFile {
   private final LongSupplier nanoTime;
   private final Logger log;
   private long next;
-  private String problem = "";
+  private volatile String problem = "";
 
   /**
    * Creates its writer; nothing is written yet.
@@ -53,5 +55,14 @@ public final class MetricsFile {
       log.log(text.equals(problem) ? Level.DEBUG : Level.WARNING, text);
       problem = text;
     }
+  }
+
+  /** Returns a warning if the last write has failed. Thread-safe. */
+  public List<Problem> problems() {
+    String reason = problem;
+    return reason.isEmpty()
+        ? List.of()
+        : List.of(
+            Problem.warning(Problem.Kind.FILE, "the metrics file is out of date").because(reason));
   }
 }

@@ -87,6 +87,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     }
   }
 
+  /** A record that was not kept, and the bytes that a copy of it needs. */
+  private record Refusal(MissingRecords.Cause cause, String hash, int size) {}
+
   private final LongSupplier nanoTime;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
@@ -107,6 +110,12 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
    */
   @GuardedBy("this")
   private final Map<String, Long> awaited = new HashMap<>();
+
+  /** The last record of each node that arrived and was not kept. */
+  @GuardedBy("this")
+  private final Map<String, Refusal> refusals = new HashMap<>();
+
+  private final long maxSize;
 
   /** Reads the files that another process has changed; null if this one keeps the copies. */
   private @Nullable Runnable reader;
@@ -136,7 +145,12 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   }
 
   NodeRecords(LongSupplier nanoTime) {
+    this(nanoTime, MAX_SIZE);
+  }
+
+  NodeRecords(LongSupplier nanoTime, long maxSize) {
     this.nanoTime = nanoTime;
+    this.maxSize = maxSize;
   }
 
   /**
@@ -237,9 +251,10 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   private void keep(Copy copy) {
     size += size(copy) - size(copies.put(copy.record.node(), copy));
     awaited.remove(copy.record.node());
+    refusals.remove(copy.record.node());
     isChanged = true;
     String self = own;
-    while (size > MAX_SIZE) {
+    while (size > maxSize) {
       NodeRecord largest =
           copies.values().stream()
               .map(one -> one.record)
@@ -252,6 +267,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
               "no memory for %s with %d bytes, so only the services in its tags are known; set SERF_HANDLER_HEAP in the environment"
                   .formatted(largest, largest.size()));
       drop(largest.node());
+      refusals.put(
+          largest.node(),
+          new Refusal(MissingRecords.Cause.NO_MEMORY, largest.hash(), largest.size() + COPY_SIZE));
     }
   }
 
@@ -301,8 +319,31 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     isChanged = true;
   }
 
-  /** Returns whether a node has another record than this copy, as far as its tags say. */
+  /** Notes that a response contained a malformed or oversized record of a node. */
+  synchronized void reject(String node) {
+    refusals.put(node, new Refusal(MissingRecords.Cause.REJECTED, "", 0));
+  }
+
+  /** Returns why the last record that arrived for a node was not kept; empty if it was kept. */
+  synchronized Optional<MissingRecords.Cause> refusal(String node) {
+    return Optional.ofNullable(refusals.get(node)).map(Refusal::cause);
+  }
+
+  /**
+   * Returns whether the record of a node should be requested. A record that was dropped for lack of
+   * memory is requested again only when it has changed or there is room for it.
+   */
   synchronized boolean isMissing(Node node) {
+    Refusal last = refusals.get(node.name());
+    boolean wouldBeDropped =
+        last != null
+            && last.hash.equals(node.tags().get(Node.RECORD))
+            && size + last.size > maxSize;
+    return !wouldBeDropped && isOutdated(node);
+  }
+
+  /** Returns whether the tags of an alive node name a record of which this node has no copy. */
+  synchronized boolean isOutdated(Node node) {
     String hash = node.tags().get(Node.RECORD);
     Copy copy = copies.get(node.name());
     return hash != null
@@ -346,6 +387,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
       return result;
     }
     awaited.keySet().removeIf(name -> catalog.node(name).isEmpty());
+    refusals.keySet().removeIf(name -> catalog.node(name).isEmpty());
     resultEnd = null;
     ofTags = catalog;
     isChanged = false;

@@ -458,7 +458,7 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     NodeRecord record =
         answer
             .member("record")
-            .map(json -> NodeRecord.parse(json.asObject()))
+            .map(json -> parse(node, json))
             .or(() -> records.get(node))
             .orElse(null);
     // What others say of a node must be what it says in its tags.
@@ -468,6 +468,15 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
         && (isFromOwner || record.hash().equals(tag(node)))
         && records.put(record, question.seen)) {
       end(question);
+    }
+  }
+
+  private NodeRecord parse(String node, JsonValue json) {
+    try {
+      return NodeRecord.parse(json.asObject());
+    } catch (JsonException | IllegalArgumentException e) {
+      records.reject(node);
+      throw e;
     }
   }
 

@@ -191,8 +191,10 @@ public final class SharedThreads {
       if (!lacksThreads) {
         log.log(
             Level.WARNING,
-            "cannot start another thread for %s, so slow ones delay the others: %s; raise the limit of processes"
-                .formatted(name, e.getMessage()));
+            Incident.fallback(
+                "cannot start another thread for " + name,
+                "cannot start another thread for %s, so slow ones delay the others: %s; raise the limit of processes"
+                    .formatted(name, e.getMessage())));
       }
       lacksThreads = true;
     }

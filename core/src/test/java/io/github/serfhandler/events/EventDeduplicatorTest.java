@@ -13,6 +13,7 @@ import io.github.serfhandler.client.StreamGap;
 import io.github.serfhandler.client.UnknownEvent;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.events.AgentConnection.EventCounters;
+import io.github.serfhandler.fleet.NodeStatus;
 import io.github.serfhandler.testing.RecordingLog;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -76,6 +77,14 @@ class EventDeduplicatorTest {
   @BeforeEach
   void open() {
     deduplicator.opened();
+  }
+
+  @Test
+  void passesOnAStatusQueryThatRepeatsTheTimeOfOneBeforeTheRestart() {
+    accept(new QueryEvent(1, 1, 1, NodeStatus.QUERY, Payload.EMPTY));
+    restartAgent();
+    accept(new QueryEvent(2, 1, 1, NodeStatus.QUERY, Payload.EMPTY));
+    assertThat(taken).hasSize(2);
   }
 
   @Test

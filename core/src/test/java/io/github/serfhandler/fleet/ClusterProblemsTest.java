@@ -82,6 +82,55 @@ class ClusterProblemsTest {
   }
 
   @Test
+  void warnsWhileARestartedAgentHasNotYetRejoined() {
+    Catalog both = Catalog.of(List.of(node(1, ALIVE), node(2, ALIVE)));
+    Catalog alone = Catalog.of(List.of(node(1, ALIVE)));
+    known = KnownNodes.NONE.next("web1", both, true, NOW).next("web1", alone, true, NOW);
+    assertThat(problems(alone))
+        .singleElement()
+        .asString()
+        .startsWith("warning web1: this node sees no other")
+        .contains("not yet rejoined web2");
+    known = known.next("web1", both, false, NOW);
+    assertThat(problems(both)).isEmpty();
+  }
+
+  @Test
+  void warnsOfADrainedMachineThatStaysOffFor15Minutes() {
+    long limit = Duration.ofMinutes(15).toMillis();
+    known = KnownNodes.NONE.next("web1", drained(FAILED, ALIVE), true, NOW - limit - 1);
+    known = known.next("web1", drained(FAILED, FAILED), false, NOW - limit);
+    known = KnownNodes.parse(known.json()).next("web1", drained(FAILED, FAILED), true, NOW);
+    assertThat(problems(drained(FAILED, FAILED)))
+        .satisfiesExactly(
+            recent -> assertThat(recent).startsWith("note web3: "),
+            overdue ->
+                assertThat(overdue)
+                    .startsWith("warning web2: drained and off for more than 15 minutes")
+                    .endsWith("serf force-leave web2"));
+  }
+
+  @Test
+  void countsEachRebootOfADrainedMachineOnItsOwn() {
+    known = KnownNodes.NONE.next("web1", drained(FAILED, ALIVE), true, 1);
+    known = known.next("web1", drained(ALIVE, ALIVE), false, NOW - 1);
+    known = known.next("web1", drained(FAILED, ALIVE), false, NOW);
+    assertThat(problems(drained(FAILED, ALIVE))).singleElement().asString().startsWith("note web2");
+  }
+
+  /** Returns a cluster in which web2 and web3 are drained and have these statuses. */
+  private static Catalog drained(MemberStatus web2, MemberStatus web3) {
+    return withReason(
+        Catalog.of(
+            List.of(
+                node(1, ALIVE, "svc=shop/web:80"),
+                node(2, web2, "svc=shop/web:80", "down=shop/web:80"),
+                node(3, web3, "svc=shop/web:80", "down=shop/web:80"),
+                node(4, ALIVE))),
+        "drained since noon");
+  }
+
+  @Test
   void tellsWhichServicesAFailedNodeHad() {
     Member web2 = node(2, FAILED, "svc=shop/web:80,shop/db:1");
     Member web3 = node(3, FAILED, "svc=shop/web:80");

@@ -54,13 +54,13 @@ class KnownNodesTest {
     look(node(2, ALIVE), node(3, ALIVE));
     assertThat(known).isSameAs(before);
     lookAgain(node(2, ALIVE));
-    assertThat(known.toTry(now)).isEmpty(); // It may still join.
+    assertThat(known.with(Map.of("web3", Port.OPEN)).apart(now)).isEmpty(); // It may still join.
     pass(Duration.ofSeconds(5));
-    assertThat(known.lost(now)).isEqualTo(Map.of("web3", "10.0.0.3:7946"));
+    assertThat(known.lost()).isEqualTo(Map.of("web3", "10.0.0.3:7946"));
     assertThat(known.toTry(now)).containsOnlyKeys("web3");
     assertThat(known.apart(now)).isEmpty();
     known = known.with(Map.of("web3", Port.OPEN));
-    assertThat(known.apart(now)).isEqualTo(known.lost(now));
+    assertThat(known.apart(now)).isEqualTo(known.lost());
     look(node(2, ALIVE), node(3, ALIVE));
     assertThat(known).isEqualTo(before);
   }
@@ -83,12 +83,12 @@ class KnownNodesTest {
     look(node(2, ALIVE), node(3, LEFT));
     pass(Duration.ofSeconds(5));
     look(node(2, ALIVE), node(3, LEFT));
-    assertThat(known.lost(now)).isEmpty();
+    assertThat(known.lost()).isEmpty();
     known = known.with(Map.of("web3", Port.OPEN));
     assertThat(known.apart(now)).containsOnlyKeys("web3");
     lookAgain(node(2, ALIVE)); // Nobody knows that it left.
     assertThat(known.apart(now)).containsOnlyKeys("web3");
-    assertThat(known.lost(now)).isEmpty();
+    assertThat(known.lost()).isEmpty();
     pass(Duration.ofDays(7));
     look(node(2, ALIVE));
     assertThat(known.nodes()).containsOnlyKeys("web2");
@@ -101,7 +101,7 @@ class KnownNodesTest {
     look(node(2, ALIVE), node(3, FAILED));
     look(node(2, ALIVE));
     pass(Duration.ofSeconds(5));
-    assertThat(known.lost(now)).isEmpty(); // Somebody may have removed it.
+    assertThat(known.lost()).isEmpty(); // Somebody may have removed it.
     assertThat(known.toTry(now)).containsOnlyKeys("web3");
   }
 
@@ -144,8 +144,8 @@ class KnownNodesTest {
     pass(Duration.ofSeconds(5));
     assertThat(known.toTry(now)).isEmpty(); // Nobody has ever answered there.
     assertThat(known.answering(List.of("b")).toTry(now)).containsOnlyKeys("b");
-    assertThat(known.lost(now)).isEmpty(); // It would be found if it existed.
-    assertThat(known.with(Map.of("b", Port.OPEN)).lost(now)).containsOnlyKeys("b");
+    assertThat(known.lost()).isEmpty(); // It would be found if it existed.
+    assertThat(known.with(Map.of("b", Port.OPEN)).lost()).containsOnlyKeys("b");
   }
 
   @Test

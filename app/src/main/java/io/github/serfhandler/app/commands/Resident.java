@@ -34,6 +34,7 @@ import io.github.serfhandler.metrics.Metrics;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.problem.RecentIncidents;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.sync.PeerException;
@@ -125,6 +126,9 @@ final class Resident {
           problems.collect(sink);
         });
     problems.own("reload", () -> settingsProblems);
+    RecentIncidents incidents = new RecentIncidents(System::nanoTime);
+    StderrLoggerFinder.onIncident(incidents::add);
+    problems.own("incidents", incidents::problems);
   }
 
   /**

@@ -42,6 +42,7 @@ import io.github.serfhandler.files.OwnFile;
 import io.github.serfhandler.fleet.ConfigFreshness;
 import io.github.serfhandler.fleet.FleetWatch;
 import io.github.serfhandler.fleet.KnownNodes;
+import io.github.serfhandler.fleet.RequiredServices;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.health.LocalServices;
@@ -52,8 +53,11 @@ import io.github.serfhandler.problem.LastingProblems;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.record.DirectMessages;
+import io.github.serfhandler.record.MissingRecords;
+import io.github.serfhandler.record.MissingRecords.Cause;
 import io.github.serfhandler.record.NodeRecords;
 import io.github.serfhandler.record.RecordExchange;
+import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.rollout.NodeEffects;
 import io.github.serfhandler.rollout.NodeRollouts;
 import io.github.serfhandler.rule.ChangeCommands;
@@ -98,6 +102,11 @@ final class RunningWork implements AutoCloseable {
   /** The time between two runs of {@link #keepBooks} while the members do not change. */
   private static final long BOOKS_NANOS = Duration.ofSeconds(1).toNanos();
 
+  private static final Problem STALLED =
+      Problem.critical(Problem.Kind.MACHINE, "discovery fails with an internal error")
+          .because("files, DNS and the API may be out of date")
+          .fix("find the cause in the log of serf-handler on that node");
+
   /** What all versions of the settings share. */
   record Shared(
       Metrics metrics,
@@ -123,7 +132,7 @@ final class RunningWork implements AutoCloseable {
   private final ProblemReport report;
   private final HeapTrimmer heap = new HeapTrimmer();
 
-  private String lastError = "";
+  private volatile String lastError = "";
 
   /** Whether the agent has rejected the key at the last step. */
   private boolean isRejected;
@@ -147,6 +156,8 @@ final class RunningWork implements AutoCloseable {
     FileStore store = Wiring.store(warnings);
     OwnFile status = new OwnFile(store, confDir, ChangeLogger.STATUS_FILE, LOG);
     OwnFile problems = new OwnFile(store, confDir, ProblemList.STATUS_FILE, LOG);
+    SnapshotWarnings snapshotWarnings = new SnapshotWarnings(settings, work.files());
+    tell("omissions", RETRIES, snapshotWarnings::omissions);
     logger =
         new ChangeLogger(
             LOG,
@@ -154,9 +165,7 @@ final class RunningWork implements AutoCloseable {
             settings.text(SettingsTable.RPC_ADDR),
             settings.fileVersion(),
             status,
-            work.files().isEmpty()
-                ? Optional.empty()
-                : Optional.of(new SnapshotWarnings(settings, work.files())));
+            work.files().isEmpty() ? Optional.empty() : Optional.of(snapshotWarnings));
     machine =
         new MachineProblems(
             settings, () -> MissingPrograms.besideChecks(settings, System.getenv()));
@@ -253,7 +262,7 @@ final class RunningWork implements AutoCloseable {
               discovery,
               following(settings, work),
               System::nanoTime,
-              listeners(exchange, relay, monitor, client));
+              listeners(exchange, relay, monitor, client, completeness(records)));
       Runnable refresh =
           () -> {
             follower.refresh();
@@ -297,6 +306,8 @@ final class RunningWork implements AutoCloseable {
               .get(SettingsTable.METRICS_FILE)
               .filter(file -> work.ownsCopy())
               .map(file -> new MetricsFile(file, shared.metrics(), store, System::nanoTime, LOG));
+      tell(
+          "metrics", Duration.ZERO, metricsFile.isEmpty() ? List::of : metricsFile.get()::problems);
       started = true;
     } finally {
       if (!started) {
@@ -325,7 +336,24 @@ final class RunningWork implements AutoCloseable {
     tell("disk", RETRIES, machine::disk);
     tell("programs", RESTART, machine::programs);
     tell("failures", Duration.ZERO, machine::failures);
+    tell("discovery", Duration.ZERO, () -> lastError.isEmpty() ? List.of() : List.of(STALLED));
     tell("settings", DEPLOYMENT, machine::settings);
+  }
+
+  /** Returns the listeners that report missing records and required services without instances. */
+  private List<FollowListener> completeness(NodeRecords records) {
+    DirectMessages direct = messages;
+    Supplier<Cause> cause =
+        direct == null
+            ? () -> Cause.NOT_REQUESTED
+            : () -> direct.works() ? Cause.NO_RESPONSE : Cause.LOCAL_AGENT;
+    MissingRecords missing = new MissingRecords(records, cause, System::nanoTime, LOG);
+    tell("records", Duration.ZERO, missing::problems);
+    List<ServiceName> names = new ArrayList<>(settings.get(SettingsTable.USES).orElse(List.of()));
+    settings.value(SettingsTable.FILES_RENDER).forEach(file -> names.addAll(file.services()));
+    RequiredServices required = new RequiredServices(names);
+    tell("required", RESTART, required::problems);
+    return List.of(missing, required);
   }
 
   /** Shows the problems of a part that last longer than this. */
@@ -462,7 +490,8 @@ final class RunningWork implements AutoCloseable {
       @Nullable RecordExchange exchange,
       @Nullable EventRelay relay,
       @Nullable ServiceMonitor monitor,
-      SerfClient client) {
+      SerfClient client,
+      List<FollowListener> completeness) {
     NameConflict conflict = new NameConflict(client, System::nanoTime);
     lifecycle.add(Part.AGENT, conflict::close);
     shared.problems().own("names", conflict::problems);
@@ -479,6 +508,7 @@ final class RunningWork implements AutoCloseable {
       listeners.add(monitor);
       listeners.add(shared.fleet());
     }
+    listeners.addAll(completeness);
     listeners.add(report);
     listeners.add(
         new FollowListener() {
@@ -561,6 +591,15 @@ final class RunningWork implements AutoCloseable {
   }
 
   private Duration update() {
+    try {
+      return follow();
+    } finally {
+      report.update(); // Also after an internal error, which the report must show.
+      metricsFile.ifPresent(MetricsFile::update);
+    }
+  }
+
+  private Duration follow() {
     Duration next = follower.step();
     long now = System.nanoTime();
     if (!follower.isQuiet() || now - nextBooks >= 0) {
@@ -571,8 +610,6 @@ final class RunningWork implements AutoCloseable {
     // These know when they are due.
     logger.writeStatus();
     machine.update();
-    report.update();
-    metricsFile.ifPresent(MetricsFile::update);
     return next;
   }
 

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.log;
 
+import io.github.serfhandler.util.Incident;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.System.Logger.Level;
@@ -12,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A logger that writes each record as one {@link LogLine}, in one write. Of an exception it writes
  * the message, and the stack trace only at {@code DEBUG}. Thread-safe.
+ *
+ * <p>An {@link Incident} is also passed on for {@code status}, whatever the log level. So is every
+ * error that is logged with an exception.
  */
 public final class StderrLogger implements System.Logger {
   /** Errors of all loggers since the start. */
@@ -56,6 +60,9 @@ public final class StderrLogger implements System.Logger {
   @Override
   public void log(
       Level level, @Nullable ResourceBundle bundle, @Nullable String text, @Nullable Throwable e) {
+    if (level == Level.ERROR && e != null && name.startsWith(OURS)) {
+      StderrLoggerFinder.incidents.accept(Incident.loss("internal error in " + topic, ""));
+    }
     if (isLoggable(level)) {
       write(level, text == null ? "" : text, e);
     }
@@ -73,6 +80,14 @@ public final class StderrLogger implements System.Logger {
         bundle,
         isText ? format : MessageFormat.format(format, parameters),
         (Throwable) null);
+  }
+
+  @Override
+  public void log(Level level, Object message) {
+    if (message instanceof Incident incident) {
+      StderrLoggerFinder.incidents.accept(incident);
+    }
+    log(level, null, message.toString(), (Throwable) null);
   }
 
   private void write(Level level, String text, @Nullable Throwable e) {

@@ -1,9 +1,11 @@
 package io.github.serfhandler.app.log;
 
+import io.github.serfhandler.util.Incident;
 import io.github.serfhandler.util.MetricSink;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.OutputStream;
+import java.util.function.Consumer;
 
 /**
  * Creates the loggers of this process, which write to standard error. Java creates it when the
@@ -13,6 +15,7 @@ import java.io.OutputStream;
 public final class StderrLoggerFinder extends System.LoggerFinder {
   static volatile System.Logger.Level minLevel = System.Logger.Level.INFO;
   static volatile OutputStream target = new FileOutputStream(FileDescriptor.err);
+  static volatile Consumer<Incident> incidents = incident -> {};
 
   /** Called by Java. */
   public StderrLoggerFinder() {}
@@ -24,6 +27,11 @@ public final class StderrLoggerFinder extends System.LoggerFinder {
   /** Sets where all loggers write, each line with its trace in one call. */
   public static void redirect(OutputStream stream) {
     target = stream;
+  }
+
+  /** Sets the receiver of the incidents that any logger is given from now on. */
+  public static void onIncident(Consumer<Incident> receiver) {
+    incidents = receiver;
   }
 
   /** Adds the number of errors and warnings. */

@@ -17,10 +17,13 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.handler.ScriptSpec;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.health.LocalService;
+import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.rule.KeyPattern;
 import io.github.serfhandler.rule.Rule;
+import io.github.serfhandler.util.Names;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -59,6 +62,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
   private @Nullable Snapshot last;
   private List<Set<String>> lastRequested = List.of();
   private Set<String> warnings = Set.of();
+  private volatile List<Problem> omissions = List.of();
 
   /** Checks these settings and the files that they describe. */
   public SnapshotWarnings(Settings settings, List<FileSpec> files) {
@@ -81,6 +85,11 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
       checkDown(snapshot);
     }
     return List.copyOf(warnings);
+  }
+
+  /** Returns a note for each file that left out services in the last check. Thread-safe. */
+  public List<Problem> omissions() {
+    return omissions;
   }
 
   /** Returns only those about names in the settings. */
@@ -299,9 +308,16 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
       String place = String.valueOf(settings.origin(SettingsTable.USES));
       checkService(place, name.product(), name.service(), true, snapshot);
     }
+    List<Problem> omitted = new ArrayList<>();
     for (FileSpec file : files) {
       String place = SafeText.escape(file.path().toString());
-      file.renderer().warnings(snapshot).forEach(warning -> warn("%s: %s", place, warning));
+      List<String> ofFile = file.renderer().warnings(snapshot);
+      ofFile.forEach(warning -> warn("%s: %s", place, warning));
+      if (!ofFile.isEmpty()) {
+        omitted.add(
+            Problem.of(Problem.Severity.NOTE, Problem.Kind.FILE, place + " leaves out services")
+                .because(Names.of(ofFile, "; ", 1)));
+      }
       for (String name : new TreeSet<>(file.renderer().requested())) {
         String[] parts = name.split("/", 2);
         if (parts.length == 2) {
@@ -311,6 +327,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
         }
       }
     }
+    omissions = List.copyOf(omitted);
   }
 
   /** Finds a misspelt key; another one may be published later. */

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.util.Incident;
 import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -9,6 +10,8 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -26,6 +29,7 @@ class StderrLoggerTest {
 
   @AfterEach
   void reset() {
+    StderrLoggerFinder.onIncident(incident -> {});
     StderrLoggerFinder.setLevel(Level.INFO);
     StderrLoggerFinder.redirect(new FileOutputStream(FileDescriptor.err));
   }
@@ -34,6 +38,27 @@ class StderrLoggerTest {
   void writesALineWithTimeLevelAndTopic() {
     logger("io.github.serfhandler.discovery.Follower").log(Level.WARNING, "the agent is gone");
     assertThat(written()).isEqualTo("TIME WARN  discovery: the agent is gone\n");
+  }
+
+  @Test
+  void passesOnIncidentsAndInternalErrorsWhateverTheLevel() {
+    List<Incident> incidents = new ArrayList<>();
+    StderrLoggerFinder.onIncident(incidents::add);
+    StderrLoggerFinder.setLevel(Level.OFF);
+    System.Logger log = logger("io.github.serfhandler.events.X");
+    log.log(Level.WARNING, Incident.loss("events are lost", "3 events are lost"));
+    log.log(Level.ERROR, "cannot deliver", new IllegalStateException("secret"));
+    log.log(Level.ERROR, "an error without an exception");
+    assertThat(incidents)
+        .extracting(Incident::summary)
+        .containsExactly("events are lost", "internal error in events");
+  }
+
+  @Test
+  void writesTheMessageOfAnIncident() {
+    logger("io.github.serfhandler.events.X")
+        .log(Level.WARNING, Incident.loss("lost", "3 {0} lost"));
+    assertThat(written()).isEqualTo("TIME WARN  events: 3 {0} lost\n");
   }
 
   @Test
@@ -56,7 +81,7 @@ class StderrLoggerTest {
     String[] lines = written().split("\n", -1);
     assertThat(lines[0]).endsWith("files: x: a\\nforged");
     assertThat(lines).hasSizeGreaterThan(3);
-    assertThat(java.util.List.of(lines).subList(1, lines.length - 1))
+    assertThat(List.of(lines).subList(1, lines.length - 1))
         .allMatch(line -> line.startsWith("    "));
   }
 

@@ -56,6 +56,7 @@ class ClusterProblemsIT {
   /** Provides no service. */
   private static SerfNode spare;
 
+  private static PackagedProgram localDaemon;
   private static PackagedProgram remoteDaemon;
   private static ServerSocket localInstance;
   private static ServerSocket remoteInstance;
@@ -80,9 +81,9 @@ class ClusterProblemsIT {
         uses: [shop/web]
         """
             .formatted(LOCAL_PORT));
-    PackagedProgram unused = programs.start(on(here, "agent", "--api-listen=127.0.0.1:" + API));
+    localDaemon = programs.start(on(here, "agent", "--api-listen=127.0.0.1:" + API));
     remoteDaemon = programs.start(on(remote, "agent"));
-    unused = programs.start(on(spare, "agent"));
+    PackagedProgram unused = programs.start(on(spare, "agent"));
     awaitHealthyCluster();
   }
 
@@ -217,6 +218,7 @@ class ClusterProblemsIT {
   void reportsANodeThatDidNotRejoinAfterARestart() {
     spare.leave();
     spare.restart();
+    assertThat(Run.of(on(spare, "status")).out()).contains("spare: this node sees no other");
     awaitProblem("Serf runs there, but apart from this cluster");
     Waiting.until(
         "the status on the isolated node",
@@ -226,6 +228,41 @@ class ClusterProblemsIT {
 
     spare.join(here);
     awaitHealthyCluster();
+  }
+
+  @Test
+  void reportsARequiredServiceWithoutInstances() throws IOException {
+    Path settings = temp.resolve("here.yml");
+    String original = Files.readString(settings);
+    try {
+      Files.writeString(settings, original.replace("[shop/web]", "[shop/web, shop/db]"));
+      localDaemon.signal("HUP");
+      awaitProblem("shop/db is required here, but has no instance");
+      assertThat(Run.of(on(spare, "status")).out()).contains("critical  here: shop/db is required");
+    } finally {
+      Files.writeString(settings, original);
+      localDaemon.signal("HUP");
+    }
+  }
+
+  @Test
+  void reportsAMemberWhoseRecordNeverArrives() {
+    String text = "incomplete service data from silent";
+    SerfNode silent =
+        serf.start(
+            SerfOptions.named("silent").withTag("svc", "shop/mail").withTag("record", "unknown"));
+    try {
+      silent.join(here);
+      Waiting.until(
+          "the missing record",
+          () -> {
+            assertThat(metrics()).contains("problem=\"" + text + "\"");
+            assertThat(Run.of(on(spare, "status")).out()).contains("here, remote, spare: " + text);
+            assertThat(Run.of(on(here, "doctor")).out()).contains(text);
+          });
+    } finally {
+      silent.leave();
+    }
   }
 
   @Test

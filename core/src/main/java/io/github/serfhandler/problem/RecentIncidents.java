@@ -1,0 +1,62 @@
+package io.github.serfhandler.problem;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.util.Incident;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/**
+ * Shows each {@link Incident} as a problem until it has not occurred for ten minutes. Incidents
+ * with the same summary are one problem. Thread-safe.
+ */
+public final class RecentIncidents {
+  private static final Duration SHOWN_FOR = Duration.ofMinutes(10);
+
+  /** The number of different summaries; further incidents are shown as one problem. */
+  static final int MAX_SUMMARIES = 10;
+
+  private static final String MORE = "further faults have occurred";
+
+  private final LongSupplier nanoTime;
+
+  /** When each problem last occurred. */
+  @GuardedBy("this")
+  private final Map<Problem, Long> occurred = new LinkedHashMap<>();
+
+  /** Creates an empty list; {@code nanoTime} is a clock like {@link System#nanoTime}. */
+  public RecentIncidents(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+  }
+
+  /** Records an incident that has just occurred. */
+  public synchronized void add(Incident incident) {
+    expire();
+    Severity severity = incident.isLoss() ? Severity.WARNING : Severity.NOTE;
+    Problem problem = problem(severity, incident.summary());
+    boolean hasRoom = occurred.size() < MAX_SUMMARIES || occurred.containsKey(problem);
+    occurred.put(hasRoom ? problem : problem(severity, MORE), nanoTime.getAsLong());
+  }
+
+  private static Problem problem(Severity severity, String summary) {
+    return Problem.of(severity, Kind.MACHINE, summary)
+        .because("this happened within the last " + SHOWN_FOR.toMinutes() + " minutes")
+        .fix("find the cause in the log of serf-handler on that node");
+  }
+
+  /** Returns the incidents of the last ten minutes. */
+  public synchronized List<Problem> problems() {
+    expire();
+    return List.copyOf(occurred.keySet());
+  }
+
+  @GuardedBy("this")
+  private void expire() {
+    long now = nanoTime.getAsLong();
+    occurred.values().removeIf(time -> now - time >= SHOWN_FOR.toNanos());
+  }
+}

@@ -1,0 +1,50 @@
+package io.github.serfhandler.problem;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.util.Incident;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class RecentIncidentsTest {
+  private long now;
+  private final RecentIncidents incidents = new RecentIncidents(() -> now);
+
+  private void passMinutes(int minutes) {
+    now += Duration.ofMinutes(minutes).toNanos();
+  }
+
+  @Test
+  void showsALossAsAWarningAndAFallbackAsANote() {
+    incidents.add(Incident.loss("lost", "password=secret"));
+    incidents.add(Incident.fallback("rebuilt", "password=secret"));
+    assertThat(incidents.problems())
+        .extracting(Problem::severity, Problem::text)
+        .containsExactly(tuple(Severity.WARNING, "lost"), tuple(Severity.NOTE, "rebuilt"));
+    assertThat(incidents.problems().toString()).doesNotContain("secret");
+  }
+
+  @Test
+  void showsAnIncidentUntilTenMinutesAfterItsLastOccurrence() {
+    incidents.add(Incident.loss("lost", "first"));
+    passMinutes(9);
+    incidents.add(Incident.loss("lost", "second"));
+    passMinutes(9);
+    assertThat(incidents.problems()).hasSize(1);
+    passMinutes(1);
+    assertThat(incidents.problems()).isEmpty();
+  }
+
+  @Test
+  void keepsALossVisibleBehindManyOtherIncidents() {
+    for (int i = 0; i < 1000; i++) {
+      incidents.add(Incident.fallback("rebuilt " + i, ""));
+    }
+    incidents.add(Incident.loss("lost", ""));
+    assertThat(incidents.problems())
+        .hasSize(RecentIncidents.MAX_SUMMARIES + 2)
+        .anyMatch(problem -> problem.severity() == Severity.WARNING);
+  }
+}
