@@ -17,6 +17,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -27,7 +28,8 @@ import java.util.function.Supplier;
  * <p>Detection compares only the tag with the copy, so it does not depend on why the record is
  * missing. The {@link Cause} is a best guess that selects the remedy. Without the record, this node
  * uses the services in the member's tags, or an outdated copy. That is critical if the tags are
- * nearly full, because then whole services are probably missing.
+ * nearly full, because then whole services are probably missing. A record that arrived and was not
+ * kept is reported at once, because waiting cannot help.
  */
 public final class MissingRecords implements FollowListener {
   private static final Duration GRACE_PERIOD = Duration.ofSeconds(30);
@@ -128,8 +130,13 @@ public final class MissingRecords implements FollowListener {
     long now = nanoTime.getAsLong();
     Map<Cause, List<Node>> overdue = new EnumMap<>(Cause.class);
     for (Node node : members.nodes()) {
-      if (now - missingSince.getOrDefault(node.name(), now) >= GRACE_PERIOD.toNanos()) {
-        Cause cause = records.refusal(node.name()).orElseGet(likelyCause);
+      Long since = missingSince.get(node.name());
+      if (since == null) {
+        continue;
+      }
+      Optional<Cause> refusal = records.refusal(node.name());
+      if (refusal.isPresent() || now - since >= GRACE_PERIOD.toNanos()) {
+        Cause cause = refusal.orElseGet(likelyCause);
         overdue.computeIfAbsent(cause, unused -> new ArrayList<>()).add(node);
       }
     }

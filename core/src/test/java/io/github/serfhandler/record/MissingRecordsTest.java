@@ -128,6 +128,7 @@ class MissingRecordsTest {
     records.reject("invalid");
     likelyCause = Cause.LOCAL_AGENT;
     see(owner(huge), owner(record("invalid", 1)), owner(record("a", 1)), owner(record("b", 1)));
+    assertThat(after(0)).as("the records that arrived and were not kept").hasSize(2);
     assertThat(after(30).stream().map(Problem::toString))
         .satisfiesExactly(
             local -> assertThat(local).contains("from a, b:", "event_handlers"),
