@@ -61,6 +61,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   static final int MAX_NODES = 1000;
 
   private static final int MAX_TRIED = 20;
+  private static final long MIN_REAP_MILLIS = Duration.ofHours(23).toMillis();
   private static final long MAX_MISSING_MILLIS = Duration.ofDays(7).toMillis();
 
   /** What a connection to the Serf port of a node has shown. */
@@ -80,7 +81,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    * @param status its last state in the member list
    * @param isListed whether it still is in that list
    * @param since when it left the cluster or the list, in milliseconds since 1970; 0 before that
-   * @param failedAt when this node saw it fail, in milliseconds since 1970; 0 unless it has failed
+   * @param failedAt when this node saw it fail, in milliseconds since 1970; 0 if it has not failed
    * @param hasHandler whether serf-handler has ever answered there how it is
    * @param hasAnswered whether anything has ever answered {@link SerfOnlyWatch} there
    * @param silentUntil until when it counts as a node with only Serf, in milliseconds since 1970; 0
@@ -115,6 +116,11 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
 
     private boolean hasFailed() {
       return status == MemberStatus.FAILED;
+    }
+
+    /** Returns whether Serf has dropped it by itself, which it does a day after the failure. */
+    private boolean wasReaped() {
+      return !isListed && failedAt > 0 && since - failedAt >= MIN_REAP_MILLIS;
     }
 
     private boolean isOutdated(long now) {
@@ -393,7 +399,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     return addresses(
         (name, known) ->
             !known.isListed
-                && !known.hasLeft()
+                && (!known.hasLeft() || known.wasReaped())
                 && (known.port == Port.OPEN || !isLoopback(known.address)));
   }
 

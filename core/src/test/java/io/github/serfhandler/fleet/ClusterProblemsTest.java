@@ -96,6 +96,23 @@ class ClusterProblemsTest {
   }
 
   @Test
+  void staysCriticalWhenSerfForgetsAllPeersAfterADayOfIsolation() {
+    Catalog failed = Catalog.of(List.of(node(1, ALIVE), node(2, FAILED)));
+    Catalog alone = Catalog.of(List.of(node(1, ALIVE)));
+    long reapedAt = 1 + Duration.ofDays(1).toMillis();
+    KnownNodes isolated = KnownNodes.NONE.next("web1", failed, false, 1);
+    Snapshot snapshot = new Snapshot("web1", alone, View.EMPTY, Map.of());
+    Evidence reaped =
+        new Evidence(DownReasons.NONE, isolated.next("web1", alone, false, reapedAt), Map.of());
+    assertThat(ClusterProblems.of(snapshot, reaped, reapedAt + KnownNodes.JOIN_MILLIS))
+        .singleElement()
+        .asString()
+        .contains("this node sees no other: it saw web2");
+    known = isolated.next("web1", alone, false, 2);
+    assertThat(problems(alone)).as("after force-leave -prune").isEmpty();
+  }
+
+  @Test
   void warnsOfADrainedMachineThatStaysOffFor15Minutes() {
     long limit = Duration.ofMinutes(15).toMillis();
     known = KnownNodes.NONE.next("web1", drained(FAILED, ALIVE), true, NOW - limit - 1);
