@@ -200,6 +200,17 @@ class ArchitectureTest {
   static final ArchRule NO_CYCLES_IN_THE_PROGRAM =
       slices().matching(ROOT + "app.(*)..").should().beFreeOfCycles();
 
+  /** Each class in this list keeps the text inside the daemon, or checks who reads it. */
+  @ArchTest
+  static final ArchRule CHECK_OUTPUT_IS_MASKED_FOR_ALL_OTHER_CLASSES =
+      noClasses()
+          .that()
+          .haveNameNotMatching(
+              ".*\\.(CheckState|CheckStates|ServiceState|StateReport|ServiceFiles|ServiceMonitor"
+                  + "|LocalAnswers)")
+          .should()
+          .accessTargetWhere(target(name("unmaskedOutput").or(name("unmaskedReason"))));
+
   @ArchTest
   static final ArchRule ONLY_THE_CLIENT_USES_ITS_INTERNALS =
       noClasses()

@@ -228,7 +228,7 @@ final class LocalAnswers {
   }
 
   private OwnCheck check(CheckState state, @Nullable LocalService service, boolean hasSecrets) {
-    String output = hasSecrets ? state.output() : state.publicOutput();
+    String output = hasSecrets ? state.unmaskedOutput() : state.output();
     return new OwnCheck(
         shown(state.listed(state.check().options().notes(), output), service),
         ServiceJson.check(state.check(), hasSecrets));

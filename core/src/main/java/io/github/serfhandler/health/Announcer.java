@@ -471,7 +471,7 @@ final class Announcer {
         SafeText.shorten(check.check().options().notes(), Listing.MAX_NOTE),
         check.status() == HealthStatus.PASSING
             ? ""
-            : SafeText.shorten(check.publicOutput(), Listing.MAX_NOTE));
+            : SafeText.shorten(check.output(), Listing.MAX_NOTE));
   }
 
   private static RecordedService recorded(
@@ -484,7 +484,7 @@ final class Announcer {
     String reason =
         isDown
             ? StateReport.downReason(known)
-            : warns ? CheckSecrets.withoutValues(known.reason()) : "";
+            : warns ? known.reason() : "";
     return new RecordedService(
         warns
             ? State.WARNS

@@ -162,7 +162,7 @@ final class CheckRunner implements Closeable {
       return CheckResult.problem(fault.getMessage() + "; raise the limits of serf-handler");
     }
     LOG.log(Level.ERROR, "internal error in the check " + spec.id(), fault);
-    return CheckResult.problem(fault.toString());
+    return CheckResult.problem(CheckSecrets.hide(spec, fault.toString()));
   }
 
   /** Ends {@link #work} soon. */

@@ -26,6 +26,12 @@ import java.util.regex.Pattern;
  *       explain the reason ({@code connect to localhost port 5432 failed});
  *   <li>what follows a word such as {@code password} in an answer.
  * </ul>
+ *
+ * <p>The remaining values ({@code dsn=x}) are for privileged readers: root, the user of the daemon,
+ * {@code api.allow} and holders of the API token. Output is available only from {@link CheckState}
+ * and {@link ServiceState}, whose {@code output()} and {@code reason()} mask these values, so a
+ * consumer never masks anything itself. {@code ArchitectureTest} lists the classes that may call the
+ * {@code unmasked} accessors.
  */
 final class CheckSecrets {
   static final String HIDDEN = "***";

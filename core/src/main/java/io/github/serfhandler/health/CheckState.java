@@ -7,7 +7,8 @@ import java.time.Instant;
  * The state of a check. Immutable.
  *
  * @param serviceId the ID of its service
- * @param output the last result in one line, at most 500 characters; empty before the first
+ * @param unmaskedOutput the last result in one line, at most 500 characters; empty before the
+ *     first. Only for privileged readers, see {@link CheckSecrets}
  * @param since when it got this status
  * @param problem why the check itself cannot run; otherwise empty
  */
@@ -15,12 +16,18 @@ public record CheckState(
     CheckSpec check,
     String serviceId,
     HealthStatus status,
-    String output,
+    String unmaskedOutput,
     Instant since,
     String problem) {
-  /** Returns the output for everybody, and for other nodes: its words, without values. */
-  public String publicOutput() {
-    return CheckSecrets.withoutValues(output);
+  /** Returns the masked output, which all local users and other nodes may read. */
+  public String output() {
+    return CheckSecrets.withoutValues(unmaskedOutput);
+  }
+
+  /** Omits the output, which may contain secrets. */
+  @Override
+  public String toString() {
+    return check + ": " + status.word();
   }
 
   /** Returns it as Consul lists it, where a check without a result is critical. */

@@ -129,7 +129,7 @@ final class CheckStates {
       check.adopt(
           before == null
               ? CheckResult.of(HealthStatus.CRITICAL, "")
-              : CheckResult.of(before.status(), before.output()),
+              : CheckResult.of(before.status(), before.unmaskedOutput()),
           before == null ? clock.instant() : before.since(),
           nanoTime.getAsLong());
     }
@@ -215,7 +215,7 @@ final class CheckStates {
           check.hurry(nanoTime.getAsLong(), PROOF_NANOS);
         }
         if (check.status() == HealthStatus.CRITICAL) {
-          String output = check.state().publicOutput(); // Other nodes get it.
+          String output = check.state().output();
           return new ServiceProof.Result(
               hasPassed, service + " is critical" + (output.isEmpty() ? "" : ": " + output));
         } else if (!hasPassed && check.state().problem().isEmpty()) {
@@ -326,7 +326,7 @@ final class CheckStates {
       CheckResult next =
           check.spec.kind() == CheckKind.ALIAS
               ? followed(check, drained, seen)
-              : CheckResult.of(check.status(), id + ": " + check.state().output());
+              : CheckResult.of(check.status(), id + ": " + check.state().unmaskedOutput());
       worst = next.status().compareTo(worst.status()) > 0 ? next : worst;
     }
     return worst;

@@ -189,7 +189,7 @@ public final class LocalServices {
    * @param hasValues whether the reader may see the values in the answers of applications
    */
   public String status(boolean hasValues) {
-    return ServiceFiles.status(this, hasValues ? text -> text : CheckSecrets::withoutValues);
+    return ServiceFiles.status(this, hasValues);
   }
 
   /** Returns what the status file has when its monitor ends. */

@@ -10,7 +10,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -35,19 +34,19 @@ final class ServiceFiles {
   /**
    * Returns the content of a status file, which {@code checks} reads.
    *
-   * @param shown returns what it shows of the output of a check
+   * @param unmasked whether only privileged users can read it
    */
-  static String status(LocalServices services, UnaryOperator<String> shown) {
-    return json(services, shown).build().indented() + "\n";
+  static String status(LocalServices services, boolean unmasked) {
+    return json(services, unmasked).build().indented() + "\n";
   }
 
   /** Returns the content of the public one for a process that ends now. */
   static String last(LocalServices services, Instant now) {
-    return json(services, CheckSecrets::withoutValues).put(STOPPED, time(now)).build().indented()
+    return json(services, /* unmasked= */ false).put(STOPPED, time(now)).build().indented()
         + "\n";
   }
 
-  private static JsonObject.Builder json(LocalServices services, UnaryOperator<String> shown) {
+  private static JsonObject.Builder json(LocalServices services, boolean unmasked) {
     List<CheckState> checks = services.checks();
     Map<String, List<CheckState>> ofServices =
         checks.stream().collect(Collectors.groupingBy(CheckState::serviceId));
@@ -63,18 +62,18 @@ final class ServiceFiles {
               .put("status", state.status().word())
               .put("drained", state.drained())
               .put("since", time(state.since()))
-              .put("reason", state.drained() ? state.reason() : shown.apply(state.reason()))
+              .put("reason", unmasked ? state.unmaskedReason() : state.reason())
               .put(
                   "checks",
                   JsonArray.of(
                       ofServices.getOrDefault(service.id(), List.of()).stream()
-                          .map(check -> json(check, shown))
+                          .map(check -> json(check, unmasked))
                           .toList()))
               .build());
     }
     checks.stream()
         .filter(check -> LocalService.isNode(check.serviceId()))
-        .forEach(check -> all.add(ofNode(check, shown)));
+        .forEach(check -> all.add(ofNode(check, unmasked)));
     services
         .drainedWithoutChecks()
         .forEach(
@@ -105,7 +104,7 @@ final class ServiceFiles {
   }
 
   /** Returns a check of the node in the place of a service. */
-  private static JsonObject ofNode(CheckState check, UnaryOperator<String> shown) {
+  private static JsonObject ofNode(CheckState check, boolean unmasked) {
     boolean configured = check.serviceId().equals(LocalService.CONFIGURED_NODE);
     return JsonObject.builder()
         .put("service", "the node")
@@ -114,20 +113,24 @@ final class ServiceFiles {
         .put("status", check.status().word())
         .put("drained", false)
         .put("since", time(check.since()))
-        .put("reason", check.status() == HealthStatus.PASSING ? "" : shown.apply(check.output()))
-        .put("checks", JsonArray.of(json(check, shown)))
+        .put("reason", check.status() == HealthStatus.PASSING ? "" : output(check, unmasked))
+        .put("checks", JsonArray.of(json(check, unmasked)))
         .build();
   }
 
-  private static JsonObject json(CheckState check, UnaryOperator<String> shown) {
+  private static JsonObject json(CheckState check, boolean unmasked) {
     return JsonObject.builder()
         .put("id", check.check().id())
         .put("kind", check.check().kind().type())
         .put("status", check.status().word())
         .put("since", time(check.since()))
-        .put("output", shown.apply(check.output()))
+        .put("output", output(check, unmasked))
         .put("problem", check.problem())
         .build();
+  }
+
+  private static String output(CheckState check, boolean unmasked) {
+    return unmasked ? check.unmaskedOutput() : check.output();
   }
 
   static String time(Instant time) {

@@ -250,7 +250,7 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
       return nextStatus - now;
     }
     nextStatus = now + STATUS_NANOS;
-    if (services.checks().stream().allMatch(check -> check.output().equals(check.publicOutput()))) {
+    if (services.checks().stream().allMatch(check -> check.output().equals(check.unmaskedOutput()))) {
       privateFile.remove();
     } else {
       privateFile.writeUnsynced(services.status(/* hasValues= */ true));

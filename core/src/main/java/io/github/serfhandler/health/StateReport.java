@@ -88,7 +88,7 @@ record StateReport(
           service,
           HealthStatus.CRITICAL,
           "the check %s of the node fails: ".formatted(failure.get().check())
-              + failure.get().output(),
+              + failure.get().unmaskedOutput(),
           failure.get().since(),
           /* drained= */ false);
     }
@@ -97,7 +97,7 @@ record StateReport(
     Instant since = checks.added;
     for (CheckState check : checks.states()) {
       if (check.status() == status) {
-        reason = status == HealthStatus.PASSING ? reason : check.output();
+        reason = status == HealthStatus.PASSING ? reason : check.unmaskedOutput();
         since = check.since();
       }
     }
@@ -147,7 +147,7 @@ record StateReport(
         .limit(MAX_UNANNOUNCED)
         .forEach(
             one -> {
-              String reason = CheckSecrets.withoutValues(state(one).reason());
+              String reason = state(one).reason();
               reasons.putIfAbsent(
                   DownReasons.key(one.inCatalog()),
                   reason.isEmpty() ? "not announced: its checks have no result yet" : reason);
@@ -172,12 +172,9 @@ record StateReport(
   static String downReason(ServiceState state) {
     if (state.status() == HealthStatus.CRITICAL && !state.drained()) {
       return "check failed at %s: %s"
-          .formatted(ServiceFiles.time(state.since()), CheckSecrets.withoutValues(state.reason()));
+          .formatted(ServiceFiles.time(state.since()), state.reason());
     }
-    if (state.drained()) {
-      return state.reason().isEmpty() ? RETURNS : state.reason(); // An operator wrote it.
-    }
-    return state.reason().isEmpty() ? RETURNS : CheckSecrets.withoutValues(state.reason());
+    return state.reason().isEmpty() ? RETURNS : state.reason();
   }
 
   /** Returns the registered service that an entry of the tags describes; null if there is none. */

@@ -128,7 +128,7 @@ public final class NodeEffects {
       return services.checks().stream()
           .filter(check -> proof.brokenBefore().isEmpty())
           .filter(check -> check.status() == HealthStatus.CRITICAL)
-          .map(check -> "; a check fails: " + check.publicOutput())
+          .map(check -> "; a check fails: " + check.output())
           .findFirst()
           .orElse("");
     }

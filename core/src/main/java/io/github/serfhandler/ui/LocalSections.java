@@ -56,7 +56,7 @@ final class LocalSections {
               ? state.check().kind().name().toLowerCase(Locale.ROOT)
               : state.check().name(),
           state.status().word(),
-          state.problem().isEmpty() ? state.publicOutput() : state.problem(),
+          state.problem().isEmpty() ? state.output() : state.problem(),
           state.since().toString());
     }
 
