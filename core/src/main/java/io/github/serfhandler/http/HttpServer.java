@@ -738,7 +738,9 @@ public final class HttpServer implements AutoCloseable {
    * Limits the number of connections, and of those among them that no handler answers: they send
    * nothing, half a request, or read slowly. While all places are taken, new clients wait until
    * such a connection makes no progress for a second, which is then closed. While there is none,
-   * this time gets shorter. So clients that send or read slowly cannot keep others away.
+   * this time gets shorter, and it grows again only while no client waits: otherwise a client would
+   * wait that long for each connection that is queued before it. So clients that send or read
+   * slowly cannot keep others away.
    */
   private final class ConnectionLimiter implements SelectorManager.AcceptListener {
     private static final long MAX_PAUSE_MILLIS = 1000;
@@ -747,19 +749,28 @@ public final class HttpServer implements AutoCloseable {
     @GuardedBy("this")
     private final Set<Object> open = new HashSet<>();
 
+    /** The time without progress after which a connection is closed, in milliseconds. */
+    @GuardedBy("this")
+    private long pause = MAX_PAUSE_MILLIS;
+
+    @GuardedBy("this")
+    private long lastAccepted = System.nanoTime();
+
     /** Runs on the only thread that accepts connections. */
     @Override
     public synchronized void onAccepting(SelectableChannel channel) {
-      long pause = MAX_PAUSE_MILLIS;
+      long quiet = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastAccepted);
+      pause = Math.min(MAX_PAUSE_MILLIS, pause + quiet / 5);
       try {
-        while (isFull() && !closeIdle(pause)) {
+        while (isFull() && !closeIdle()) {
           wait(STEP_MILLIS);
-          pause -= STEP_MILLIS / 5;
+          pause = Math.max(0, pause - STEP_MILLIS / 5);
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt(); // The server stops.
       }
       open.add(channel);
+      lastAccepted = System.nanoTime();
     }
 
     @GuardedBy("this")
@@ -768,9 +779,9 @@ public final class HttpServer implements AutoCloseable {
       return open.size() >= maxConnections || open.size() - active.size() >= maxIdle;
     }
 
-    /** Closes the connection with the longest pause, if that is at least this long. */
+    /** Closes the connection with the longest pause, if that is at least {@link #pause}. */
     @GuardedBy("this")
-    private boolean closeIdle(long pause) {
+    private boolean closeIdle() {
       AbstractEndPoint idle = null;
       long longest = pause;
       List<EndPoint> all = new ArrayList<>(port.getConnectedEndPoints());

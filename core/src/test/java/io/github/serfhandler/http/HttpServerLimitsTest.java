@@ -16,7 +16,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -100,16 +105,17 @@ class HttpServerLimitsTest {
   }
 
   private static void awaitClosed(Socket socket) {
-    await()
-        .until(
-            () -> {
-              try {
-                socket.getOutputStream().write('x');
-                return false;
-              } catch (IOException e) {
-                return true;
-              }
-            });
+    await().until(() -> !sendByte(socket));
+  }
+
+  /** Returns false if the connection is closed. */
+  private static boolean sendByte(Socket socket) {
+    try {
+      socket.getOutputStream().write('x');
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   @Test
@@ -120,6 +126,26 @@ class HttpServerLimitsTest {
       Socket unused = send("GET /live HTTP/1.1\r\nHos");
     }
     assertServes();
+  }
+
+  /** If each queued connection had a waiting time of its own, this test would time out. */
+  @Test
+  @Tag("slow")
+  void answersWhileManyClientsKeepSendingHeadersSlowly() throws IOException {
+    start(500, LONG);
+    List<Socket> slow = new CopyOnWriteArrayList<>();
+    ScheduledExecutorService sender = Executors.newSingleThreadScheduledExecutor();
+    try {
+      Future<?> unused =
+          sender.scheduleWithFixedDelay(
+              () -> slow.removeIf(socket -> !sendByte(socket)), 0, 100, TimeUnit.MILLISECONDS);
+      for (int i = 0; i < 500; i++) {
+        slow.add(send("GET /live HTTP/1.1\r\nX: "));
+      }
+      assertServes();
+    } finally {
+      sender.shutdownNow();
+    }
   }
 
   @Test
