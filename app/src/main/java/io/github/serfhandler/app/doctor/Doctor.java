@@ -67,6 +67,7 @@ public final class Doctor {
     StatusChecks status = new StatusChecks(resident, isAgent, found);
     awaitStart();
     run("resident agent", status::resident);
+    run("permissions", () -> ForeignCode.run(settings, environment, found));
     Optional<AgentChecks.Report> report = AgentChecks.run(settings, found);
     Catalog catalog =
         Wiring.records(settings)

@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.doctor;
 
 import io.github.serfhandler.app.dev.Executables;
+import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import java.io.File;
@@ -116,7 +117,10 @@ final class MachineChecks {
     }
   }
 
-  /** Names the ports of serf-handler that other machines reach, with what protects them. */
+  /**
+   * Names the ports of serf-handler that other machines reach, with what protects them, and warns
+   * about unprotected ones.
+   */
   static void network(Settings settings, Findings found) {
     List<String> open = new ArrayList<>();
     Map.of(
@@ -135,6 +139,25 @@ final class MachineChecks {
         open.isEmpty()
             ? "no port of serf-handler is open to other machines"
             : "open to other machines: " + String.join(", ", open));
+    if (isExposed(settings, SettingsTable.API_LISTEN)
+        && settings.get(SettingsTable.API_CERT_FILE).isEmpty()) {
+      found.warn(
+          "network",
+          "the HTTP API at %s is open to other machines without TLS, so its token and its responses cross the network unencrypted"
+              .formatted(settings.text(SettingsTable.API_LISTEN)),
+          "set api.cert_file and api.key_file, or set api.listen to a loopback address");
+    }
+    if (isExposed(settings, SettingsTable.DNS_LISTEN)) {
+      found.warn(
+          "network",
+          "the DNS server at %s is open to other machines, and tells any client the addresses of services and nodes"
+              .formatted(settings.text(SettingsTable.DNS_LISTEN)),
+          "set dns.listen to a loopback address, or make sure that a firewall restricts the port");
+    }
+  }
+
+  private static boolean isExposed(Settings settings, Setting<InetSocketAddress> listen) {
+    return settings.get(listen).filter(address -> !isLocal(address)).isPresent();
   }
 
   private static boolean isLocal(InetSocketAddress listen) {

@@ -51,7 +51,7 @@ public final class PortOwner {
   }
 
   /** Returns the user of the agent that keeps a directory, whoever owns that by mistake. */
-  private static OptionalInt userOfAgent(Path confDir) {
+  static OptionalInt userOfAgent(Path confDir) {
     try {
       Path lock = RunningAgent.lockFile(confDir);
       String pid = Files.readString(lock).strip().replaceFirst(" .*", "");

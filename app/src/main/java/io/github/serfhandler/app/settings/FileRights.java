@@ -79,19 +79,25 @@ public final class FileRights {
    * @return as {@code /etc/a.yml is writable for other users}
    */
   public static Optional<String> whoElseWrites(Path file) {
+    return whoElseWrites(file, owner(Path.of("/proc/self")).orElse(0));
+  }
+
+  /** Returns the same for another user than that of this process, given by its number. */
+  public static Optional<String> whoElseWrites(Path file, int user) {
     try {
-      return whoElseWrites(file.toAbsolutePath(), MAX_LINKS);
+      return whoElseWrites(file.toAbsolutePath(), user, MAX_LINKS);
     } catch (IOException | UnsupportedOperationException e) {
       return Optional.empty();
     }
   }
 
-  private static Optional<String> whoElseWrites(Path path, int maxLinks) throws IOException {
+  private static Optional<String> whoElseWrites(Path path, int user, int maxLinks)
+      throws IOException {
     Path parent = path.getParent();
     if (parent == null || maxLinks == 0) {
-      return writer(path);
+      return writer(path, user);
     }
-    Optional<String> writer = whoElseWrites(parent, maxLinks);
+    Optional<String> writer = whoElseWrites(parent, user, maxLinks);
     if (writer.isPresent()) {
       return writer;
     }
@@ -100,17 +106,19 @@ public final class FileRights {
           ? Optional.empty()
           : Optional.of(path + " does not exist, and other users can create it");
     }
-    writer = writer(path, LinkOption.NOFOLLOW_LINKS);
+    writer = writer(path, user, LinkOption.NOFOLLOW_LINKS);
     if (writer.isPresent() || !Files.isSymbolicLink(path)) {
       return writer;
     }
     // The path of an open file or pipe, as /dev/stdin, does not matter.
     return path.startsWith("/proc")
-        ? writer(path)
-        : whoElseWrites(parent.toRealPath().resolve(Files.readSymbolicLink(path)), maxLinks - 1);
+        ? writer(path, user)
+        : whoElseWrites(
+            parent.toRealPath().resolve(Files.readSymbolicLink(path)), user, maxLinks - 1);
   }
 
-  private static Optional<String> writer(Path path, LinkOption... options) throws IOException {
+  private static Optional<String> writer(Path path, int user, LinkOption... options)
+      throws IOException {
     int mode = number(path, "mode", options);
     int type = mode & TYPE;
     if (type == CHARACTER_DEVICE) {
@@ -118,7 +126,7 @@ public final class FileRights {
       return Optional.empty();
     }
     int owner = number(path, "uid", options);
-    if (owner != 0 && owner != number(Path.of("/proc/self"), "uid")) {
+    if (owner != 0 && owner != user) {
       return Optional.of(
           path + " belongs to " + Files.getOwner(path, options) + ", who can change it");
     }

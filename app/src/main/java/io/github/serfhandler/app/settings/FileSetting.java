@@ -126,7 +126,7 @@ public final class FileSetting {
   }
 
   /** Returns the files that it is made of. */
-  List<Path> inputs() {
+  public List<Path> inputs() {
     return Stream.of(FileFields.TEMPLATE, FileFields.HEAD)
         .flatMap(field -> fields.get(field).stream())
         .toList();

@@ -384,8 +384,24 @@ class ChecksTest {
             "--peer-secret",
             "0123456789abcdef"));
     assertThat(texts(found(found -> MachineChecks.network(load(flags), found))))
-        .containsExactly(
-            "ok network: open to other machines: 0.0.0.0:53 (DNS, answers everybody), [::]:7947 (peer port, needs the secret)");
+        .hasSize(2)
+        .startsWith(
+            "ok network: open to other machines: 0.0.0.0:53 (DNS, answers everybody), [::]:7947 (peer port, needs the secret)")
+        .anyMatch(line -> line.startsWith("warn network: the DNS server at 0.0.0.0:53 is open"));
+  }
+
+  @Test
+  void warnsAboutAnApiOnTheNetworkWithoutTls() {
+    for (String address : List.of("0.0.0.0:8500", "[::]:8500", "10.0.0.1:8500")) {
+      Map<String, String> flags =
+          new TreeMap<>(Map.of("--api-listen", address, "--api-token", "0123456789abcdef"));
+      assertThat(texts(found(found -> MachineChecks.network(load(flags), found))))
+          .anyMatch(line -> line.startsWith("warn network: the HTTP API at " + address));
+      flags.putAll(Map.of("--api-cert-file", "api.crt", "--api-key-file", "api.key"));
+      assertThat(texts(found(found -> MachineChecks.network(load(flags), found))))
+          .containsExactly(
+              "ok network: open to other machines: " + address + " (HTTP API, needs the token)");
+    }
   }
 
   private static Settings load(Map<String, String> flags) {
