@@ -27,6 +27,11 @@ record CheckResult(HealthStatus status, String output, String problem) {
     return new CheckResult(status, output, "");
   }
 
+  /** Returns the result that an application reports, without what looks like a password. */
+  static CheckResult reported(HealthStatus status, String output) {
+    return of(status, CheckSecrets.withoutPasswords(line(output)));
+  }
+
   /** Returns the result of a check that could not run. */
   static CheckResult problem(String problem) {
     return new CheckResult(HealthStatus.CRITICAL, "", problem);

@@ -30,8 +30,8 @@ import java.util.regex.Pattern;
  * <p>The remaining values ({@code dsn=x}) are for privileged readers: root, the user of the daemon,
  * {@code api.allow} and holders of the API token. Output is available only from {@link CheckState}
  * and {@link ServiceState}, whose {@code output()} and {@code reason()} mask these values, so a
- * consumer never masks anything itself. {@code ArchitectureTest} lists the classes that may call the
- * {@code unmasked} accessors.
+ * consumer never masks anything itself. {@code ArchitectureTest} lists the classes that may call
+ * the {@code unmasked} accessors.
  */
 final class CheckSecrets {
   static final String HIDDEN = "***";
@@ -95,7 +95,8 @@ final class CheckSecrets {
     return withoutPasswords(text);
   }
 
-  private static String withoutPasswords(String text) {
+  /** Returns a text without what looks like a password, which no reader may see. */
+  static String withoutPasswords(String text) {
     return CREDENTIALS
         .matcher(SECRET.matcher(text).replaceAll("$1" + HIDDEN))
         .replaceAll("$1$2" + HIDDEN);

@@ -355,7 +355,8 @@ public final class Registrar {
       List<Registration> reporting =
           owners.stream().filter(one -> one.service.takesReports(checkId)).toList();
       for (Registration one : reporting.isEmpty() ? owners : reporting) {
-        isChanged |= registrations.checks.report(one, checkId, CheckResult.of(status, output), by);
+        isChanged |=
+            registrations.checks.report(one, checkId, CheckResult.reported(status, output), by);
       }
       if (isChanged) {
         services.changed();

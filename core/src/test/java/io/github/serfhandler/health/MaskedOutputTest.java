@@ -37,8 +37,8 @@ class MaskedOutputTest {
           """
           service:web | PASSING  | slow dsn=Zq7
           service:web | WARNING  | slow {"dsn": "Zq7"}
-          service:web | CRITICAL | slow postgres://app:Zq7@db
-          disk        | WARNING  | slow password: Zq7
+          service:web | CRITICAL | slow {'rows': [Zq7]}
+          disk        | WARNING  | slow dsn="a Zq7"
           disk        | CRITICAL | slow dsn=Zq7
           """)
   void onlyPrivilegedReadersSeeValues(String check, HealthStatus status, String output) {
@@ -47,7 +47,8 @@ class MaskedOutputTest {
       services.adopt(TAGS);
       register("web", 80, "{'TTL':'1h','Status':'passing'}");
       register("alias", 81, "{'AliasService':'web'}");
-      CheckSpec disk = RegistrationBody.of("{\"TTL\":\"1h\"}".getBytes(UTF_8)).check("disk", "disk");
+      CheckSpec disk =
+          RegistrationBody.of("{\"TTL\":\"1h\"}".getBytes(UTF_8)).check("disk", "disk");
       services.registrar().addCheck("", disk, Owner.TRUSTED);
       ServiceProof proof = services.proof(Set.of());
       proof.begin();
@@ -69,6 +70,16 @@ class MaskedOutputTest {
       assertThat(String.join("\n", shown)).contains("slow", "***").doesNotContain("Zq7");
       assertThat(services.status(/* hasValues= */ true)).contains("Zq7");
     }
+  }
+
+  @Test
+  void aReportedPasswordIsMaskedForPrivilegedReadersToo() {
+    register("web", 80, "{'TTL':'1h'}");
+    String output = "postgres://app:Zq7@db password: Zq7 pool=3";
+    assertThat(services.registrar().report("service:web", HealthStatus.CRITICAL, output)).isTrue();
+
+    assertThat(services.checks().get(0).unmaskedOutput())
+        .isEqualTo("postgres://app:***@db password: *** pool=3");
   }
 
   @Test
