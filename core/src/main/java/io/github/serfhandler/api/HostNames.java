@@ -5,6 +5,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.health.LocalService;
 import io.github.serfhandler.health.LocalServices;
+import io.github.serfhandler.health.Owner;
 import io.github.serfhandler.http.HttpException;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.WorkerThread;
@@ -12,13 +13,15 @@ import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -28,10 +31,13 @@ import org.jspecify.annotations.Nullable;
  * machine, as after a failover of a database; its service follows within seconds. While a name
  * cannot be resolved, its last address counts; a service that has never had one is not announced.
  * Thread-safe.
+ *
+ * <p>A lookup can block for many seconds, so each user has separate queues: one for registrations,
+ * and one for refreshing the names that are registered.
  */
 final class HostNames implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
-  private static final int MAX_LOOKUPS = 100;
+  private static final int MAX_USERS = 8;
   private static final long LOOK_NANOS = Duration.ofSeconds(5).toNanos();
 
   private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}");
@@ -53,12 +59,16 @@ final class HostNames implements AutoCloseable {
   private final Supplier<@Nullable Snapshot> snapshot;
   private final OpenAccess openAccess;
   private final Resolver resolver;
-  private final ExecutorService executor = WorkerThread.executor("api-names", MAX_LOOKUPS);
-  private final Semaphore openPlaces = new Semaphore(MAX_LOOKUPS / 2);
+  private final UserQueues lookups = new UserQueues("api-names", HostNames::maxLookups, MAX_USERS);
+
+  /** The limit on registrations bounds the number of users. */
+  private final UserQueues refreshes = new UserQueues("host-names", user -> 1, Integer.MAX_VALUE);
+
+  private volatile boolean isClosed;
   private final WorkerThread follower = new WorkerThread();
 
-  /** The last addresses that services may not have, by ID; used by the follower alone. */
-  private final Map<String, InetAddress> refused = new HashMap<>();
+  /** The last addresses that services may not have, by ID. */
+  private final Map<String, InetAddress> refused = new ConcurrentHashMap<>();
 
   HostNames(
       LocalServices services,
@@ -74,27 +84,25 @@ final class HostNames implements AutoCloseable {
   /**
    * Returns where a service is, from the address that its application has sent.
    *
-   * @param isTrusted whether no other local user can have sent it; these get half of the places
+   * @param user who has sent it
    */
-  CompletionStage<Place> place(String host, boolean isTrusted) {
+  CompletionStage<Place> place(String host, Owner user) {
     InetAddress literal = Addresses.parse(host);
     if (host.isEmpty() || literal != null) {
       return CompletableFuture.completedFuture(new Place(ownToNull(literal), true));
     }
-    if (!isTrusted && !openPlaces.tryAcquire()) {
-      throw tooMany();
-    }
     try {
-      return CompletableFuture.supplyAsync(() -> resolve(host), executor)
-          .whenComplete((address, error) -> openPlaces.release(isTrusted ? 0 : 1));
+      return lookups.submit(user, () -> resolve(host));
     } catch (RejectedExecutionException e) {
-      openPlaces.release(isTrusted ? 0 : 1);
-      throw tooMany();
+      throw new HttpException(
+          503,
+          "cannot resolve the Address %s now: too many lookups are in progress (at most %d for this user, and %d users at a time); try again, or register an IP address"
+              .formatted(SafeText.quote(host), maxLookups(user), MAX_USERS));
     }
   }
 
-  private static HttpException tooMany() {
-    return new HttpException(503, "too many host names are being resolved; try again");
+  private static int maxLookups(Owner user) {
+    return user.isTrusted() ? 100 : 50;
   }
 
   private Place resolve(String host) {
@@ -129,23 +137,54 @@ final class HostNames implements AutoCloseable {
     }
   }
 
-  /** Looks whether names have moved, and returns the nanoseconds until the next time. */
-  long look() throws InterruptedException {
+  private long look() {
+    CompletableFuture<Void> unused =
+        refresh()
+            .whenComplete(
+                (done, error) -> {
+                  if (error != null) {
+                    LOG.log(Level.ERROR, "internal error while refreshing host names", error);
+                  }
+                });
+    return LOOK_NANOS;
+  }
+
+  /**
+   * Resolves the registered names again, except those of users whose last refresh is still in
+   * progress. The result completes when the refreshes that it has started are finished.
+   */
+  CompletableFuture<Void> refresh() {
     Map<String, String> names = services.registrar().hostNames();
     refused.keySet().retainAll(names.keySet());
-    for (Map.Entry<String, String> one : names.entrySet()) {
-      InetAddress found;
+    Map<Owner, Map<String, String>> byUser = new HashMap<>();
+    names.forEach(
+        (id, host) ->
+            byUser
+                .computeIfAbsent(services.registrar().ownerOf(id), user -> new TreeMap<>())
+                .put(id, host));
+    List<CompletableFuture<?>> started = new ArrayList<>();
+    for (Map.Entry<Owner, Map<String, String>> user : byUser.entrySet()) {
       try {
-        found = follower.interruptibly(() -> resolver.resolve(one.getValue()));
-      } catch (UnknownHostException e) {
-        LOG.log(Level.DEBUG, "cannot resolve " + SafeText.escape(one.getValue()));
-        continue;
-      }
-      if (!found.equals(refused.get(one.getKey()))) {
-        services.registrar().move(one.getKey(), one.getValue(), ownToNull(found), this::isAllowed);
+        started.add(refreshes.run(user.getKey(), () -> user.getValue().forEach(this::refresh)));
+      } catch (RejectedExecutionException e) {
+        LOG.log(Level.DEBUG, "the previous refresh of host names is still in progress");
       }
     }
-    return LOOK_NANOS;
+    return CompletableFuture.allOf(started.toArray(CompletableFuture<?>[]::new));
+  }
+
+  private void refresh(String id, String host) {
+    if (isClosed) {
+      return;
+    }
+    try {
+      InetAddress found = resolver.resolve(host);
+      if (!isClosed && !found.equals(refused.get(id))) {
+        services.registrar().move(id, host, ownToNull(found), this::isAllowed);
+      }
+    } catch (UnknownHostException e) {
+      LOG.log(Level.DEBUG, "cannot resolve " + SafeText.escape(host));
+    }
   }
 
   /** Returns whether a service that every local user can have registered may have its address. */
@@ -166,7 +205,9 @@ final class HostNames implements AutoCloseable {
 
   @Override
   public void close() {
-    executor.shutdown();
+    isClosed = true;
+    lookups.close();
+    refreshes.close();
     follower.close();
   }
 }

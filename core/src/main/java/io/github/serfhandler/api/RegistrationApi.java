@@ -234,15 +234,17 @@ public final class RegistrationApi implements AutoCloseable {
 
   private CompletionStage<ServerResponse> register(ServerRequest request) {
     requireLocal(request);
-    RegistrationBody body = RegistrationBody.of(request.body());
+    // Parsed twice: while the request waits, parsed JSON could take many times its size.
+    String host = RegistrationBody.of(request.body()).text("Address");
     String product = request.parameter("dc").orElse("");
     boolean isReplacing = CatalogQuery.flag(request, "replace-existing-checks");
     return names
-        .place(body.text("Address"), request.sender().allowed())
+        .place(host, by(request))
         .thenApply(
             place ->
                 withHttpErrors(
                     () -> {
+                      RegistrationBody body = RegistrationBody.of(request.body());
                       register(request.sender(), body, product, place, isReplacing);
                       reportUnknown(request, /* isCheck= */ false);
                       names.follow();

@@ -481,10 +481,7 @@ final class Announcer {
       boolean isInTags,
       InstanceMetadata metadata) {
     boolean warns = !isDown && known.status() == HealthStatus.WARNING;
-    String reason =
-        isDown
-            ? StateReport.downReason(known)
-            : warns ? known.reason() : "";
+    String reason = isDown ? StateReport.downReason(known) : warns ? known.reason() : "";
     return new RecordedService(
         warns
             ? State.WARNS

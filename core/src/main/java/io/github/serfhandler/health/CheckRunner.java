@@ -3,6 +3,7 @@ package io.github.serfhandler.health;
 import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.health.Probe.Verdict;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.OpenFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -33,13 +34,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs checks, all at the same time: none waits for another one, however long that takes. Confined
- * to one thread, but for {@link #wakeup} and {@link #close}.
+ * Runs checks concurrently: none waits for a check of another user, however long that takes.
+ * Confined to one thread, but for {@link #wakeup} and {@link #close}.
  *
  * <p>That thread does the traffic of all {@linkplain Probe probes}, so that one that hangs costs
  * some kilobytes. A program, and the lookup of a name, need a thread of their own. The time for a
  * lookup is not taken from that of the service. If it fails or takes longer than the timeout, the
  * last addresses of the name count; without any, the check cannot run.
+ *
+ * <p>Each unprivileged user has a {@link UserQuota} of connections and of lookups, so that checks
+ * that hang cannot use up memory, file descriptors or threads. A check that has waited for a
+ * connection for its interval, or for a minute, cannot run. Only the settings can define programs.
  */
 final class CheckRunner implements Closeable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -48,6 +53,15 @@ final class CheckRunner implements Closeable {
   private static final int MAX_PROGRAMS = 512;
 
   private static final int MAX_LOOKUPS = 256;
+  private static final int MAX_LOOKUPS_PER_USER = 32;
+  private static final int MAX_CONNECTIONS_PER_USER = 256;
+
+  /** The checks of a user get at most one part of this many of the file descriptors. */
+  private static final int FILES_SHARE = 8;
+
+  /** Also bounds the queue, in which checks stay after they were deregistered. */
+  private static final long MAX_QUEUED_NANOS = Duration.ofMinutes(1).toNanos();
+
   private static final int MAX_KNOWN_NAMES = 4096;
   private static final long THREAD_SECONDS = 20;
   private static final long MAX_WAIT_NANOS = Duration.ofDays(1).toNanos();
@@ -72,6 +86,8 @@ final class CheckRunner implements Closeable {
   private volatile boolean isWoken;
   private volatile @Nullable Selector selector;
   private final Set<Traffic> open = new HashSet<>();
+  private final UserQuota<Traffic> connectionQuota;
+  private final UserQuota<Lookup> lookupQuota = new UserQuota<>(MAX_LOOKUPS_PER_USER);
 
   /** When the thread last began to look at what has arrived. */
   private long resumed = System.nanoTime();
@@ -99,7 +115,12 @@ final class CheckRunner implements Closeable {
    * @param resolver returns the addresses of a host; none if they are unknown. It may take long.
    */
   CheckRunner(Function<String, List<InetAddress>> resolver) {
+    this(resolver, OpenFiles.connections(MAX_CONNECTIONS_PER_USER, FILES_SHARE));
+  }
+
+  CheckRunner(Function<String, List<InetAddress>> resolver, int connectionsPerUser) {
     this.resolver = resolver;
+    this.connectionQuota = new UserQuota<>(connectionsPerUser);
   }
 
   /** Returns an executor that starts a thread only when no other one is free. */
@@ -130,20 +151,43 @@ final class CheckRunner implements Closeable {
   /**
    * Starts a run of a check.
    *
+   * @param owner who has registered the check
    * @param announced where others look for the service; null if nobody knows. If this machine has
    *     the address, a service that only works at a loopback address fails
    * @param done takes the result, on any thread
    */
-  void start(CheckSpec spec, @Nullable InetSocketAddress announced, Consumer<CheckResult> done) {
+  void start(
+      CheckSpec spec,
+      Owner owner,
+      @Nullable InetSocketAddress announced,
+      Consumer<CheckResult> done) {
     Probe probe = spec.probe();
     if (probe != null) {
-      new Traffic(spec, probe, announced, done).start();
+      Traffic traffic = new Traffic(spec, owner, probe, announced, done);
+      open.add(traffic);
+      connectionQuota.add(owner, traffic);
+      startWaiting();
       return;
     }
     try {
       programThreads.execute(() -> run(spec, done));
     } catch (OutOfMemoryError e) { // No thread.
       done.accept(CheckResult.problem(e.getMessage() + "; raise the limits of serf-handler"));
+    }
+  }
+
+  /** Starts the checks and lookups that the quotas of their users allow now. */
+  private void startWaiting() {
+    while (true) {
+      Traffic traffic = connectionQuota.next();
+      Lookup lookup = traffic == null ? lookupQuota.next() : null;
+      if (traffic != null) {
+        traffic.start();
+      } else if (lookup != null) {
+        resolve(lookup);
+      } else {
+        return;
+      }
     }
   }
 
@@ -205,6 +249,7 @@ final class CheckRunner implements Closeable {
         one.expire();
       }
     }
+    startWaiting();
   }
 
   /** Gives all services more time after a pause of this thread. */
@@ -232,6 +277,7 @@ final class CheckRunner implements Closeable {
   /** The traffic for one run of a check that asks a server. */
   private final class Traffic {
     private final CheckSpec spec;
+    private final Owner owner;
     private final @Nullable InetSocketAddress announced;
     private final Consumer<CheckResult> done;
 
@@ -245,34 +291,42 @@ final class CheckRunner implements Closeable {
     private @Nullable CheckResult inside;
 
     private Deque<InetAddress> addresses = new ArrayDeque<>();
-    private boolean isResolving;
+
+    /** The lookup for which it waits; null if it does not. */
+    private @Nullable Lookup lookup;
+
     private Probe.@Nullable Link link;
 
-    /** When the time for the service is over, or that for the lookup of its name. */
+    /** When the time for the service is over, for the lookup of its name, or for the quota. */
     private long deadline;
 
     private long left;
 
     Traffic(
         CheckSpec spec,
+        Owner owner,
         Probe probe,
         @Nullable InetSocketAddress announced,
         Consumer<CheckResult> done) {
       this.spec = spec;
+      this.owner = owner;
       this.probe = probe;
       this.announced = announced;
       this.done = done;
       this.left = spec.timeout().toNanos();
+      this.deadline = System.nanoTime() + Math.min(spec.period().toNanos(), MAX_QUEUED_NANOS);
     }
 
     void start() {
-      open.add(this);
       String host = probe.place().getHostString();
       InetAddress literal = Addresses.parse(host.replaceAll("^\\[|]$", ""));
       if (literal == null) {
-        isResolving = true;
         deadline = System.nanoTime() + spec.timeout().toNanos();
-        resolve(host, this);
+        Lookup wanted = new Lookup(host, this);
+        lookup = wanted;
+        if (!join(wanted)) {
+          lookupQuota.add(owner, wanted);
+        }
       } else {
         connect(List.of(literal));
       }
@@ -280,7 +334,7 @@ final class CheckRunner implements Closeable {
 
     /** Takes the addresses of the host; none if they are unknown. */
     void connect(List<InetAddress> found) {
-      isResolving = false;
+      lookup = null;
       if (found.isEmpty()) {
         end(
             CheckResult.problem(
@@ -370,10 +424,18 @@ final class CheckRunner implements Closeable {
     }
 
     void expire() {
-      if (isResolving) {
-        String host = probe.place().getHostString();
-        lookups.getOrDefault(host, new HashSet<>()).remove(this);
-        connect(knownNames.getOrDefault(host, List.of()));
+      Lookup late = lookup;
+      if (connectionQuota.isWaiting(owner, this)) {
+        end(
+            CheckResult.problem(
+                "%d other checks of the same user are in progress, which is the limit; shorten their Timeout, or register with the API token"
+                    .formatted(connectionQuota.limit())));
+      } else if (late != null) {
+        if (lookupQuota.isWaiting(owner, late)) { // A running one keeps its thread.
+          lookupQuota.remove(owner, late);
+        }
+        lookups.getOrDefault(late.host, new HashSet<>()).remove(this);
+        connect(knownNames.getOrDefault(late.host, List.of()));
       } else {
         end(probe.silence(spec.timeout()));
       }
@@ -400,6 +462,7 @@ final class CheckRunner implements Closeable {
 
     private void end(CheckResult result) {
       close();
+      connectionQuota.remove(owner, this);
       if (open.remove(this)) {
         done.accept(result);
       }
@@ -414,23 +477,42 @@ final class CheckRunner implements Closeable {
     }
   }
 
-  /** Looks up a name, once for all checks that wait for it. */
-  private void resolve(String host, Traffic check) {
-    Set<Traffic> waiting = lookups.get(host);
+  /** A check's request for the addresses of a host. It equals only itself. */
+  private static final class Lookup {
+    final String host;
+    final Traffic check;
+
+    Lookup(String host, Traffic check) {
+      this.host = host;
+      this.check = check;
+    }
+  }
+
+  /** Lets a check wait for a running lookup of the same name, and returns whether there is one. */
+  private boolean join(Lookup lookup) {
+    Set<Traffic> waiting = lookups.get(lookup.host);
     if (waiting != null) {
-      waiting.add(check);
+      waiting.add(lookup.check);
+    }
+    return waiting != null;
+  }
+
+  /** Looks up a name, once for all checks that wait for it. */
+  private void resolve(Lookup lookup) {
+    if (join(lookup)) {
+      lookupQuota.remove(lookup.check.owner, lookup);
       return;
     }
-    lookups.put(host, new HashSet<>(Set.of(check)));
+    lookups.put(lookup.host, new HashSet<>(Set.of(lookup.check)));
     try {
       lookupThreads.execute(
           () -> {
-            List<InetAddress> found = resolver.apply(host);
-            events.add(() -> resolved(host, found));
+            List<InetAddress> found = resolver.apply(lookup.host);
+            events.add(() -> resolved(lookup, found));
             wakeup();
           });
     } catch (OutOfMemoryError e) { // No thread.
-      resolved(host, List.of());
+      resolved(lookup, List.of());
     }
   }
 
@@ -442,7 +524,9 @@ final class CheckRunner implements Closeable {
     }
   }
 
-  private void resolved(String host, List<InetAddress> found) {
+  private void resolved(Lookup lookup, List<InetAddress> found) {
+    String host = lookup.host;
+    lookupQuota.remove(lookup.check.owner, lookup);
     if (!found.isEmpty()) {
       knownNames.put(host, found);
     }

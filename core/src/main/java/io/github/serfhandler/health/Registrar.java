@@ -200,6 +200,14 @@ public final class Registrar {
     }
   }
 
+  /** Returns who has registered a service; {@link Owner#ANYBODY} if the ID is unknown. */
+  public Owner ownerOf(String id) {
+    synchronized (services) {
+      Registration found = registrations.find(id);
+      return found == null ? Owner.ANYBODY : found.owner();
+    }
+  }
+
   /**
    * Takes the present address of a host name.
    *

@@ -42,8 +42,7 @@ final class ServiceFiles {
 
   /** Returns the content of the public one for a process that ends now. */
   static String last(LocalServices services, Instant now) {
-    return json(services, /* unmasked= */ false).put(STOPPED, time(now)).build().indented()
-        + "\n";
+    return json(services, /* unmasked= */ false).put(STOPPED, time(now)).build().indented() + "\n";
   }
 
   private static JsonObject.Builder json(LocalServices services, boolean unmasked) {

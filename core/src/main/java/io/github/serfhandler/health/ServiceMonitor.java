@@ -165,7 +165,11 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
   private long check() {
     for (CheckTracker check : services.start()) {
       running.add(check);
-      runner.start(check.spec, services.placeOf(check, address), result -> finish(check, result));
+      runner.start(
+          check.spec,
+          services.registrar().ownerOf(check.serviceId),
+          services.placeOf(check, address),
+          result -> finish(check, result));
     }
     try {
       runner.work(services.remaining());
@@ -250,7 +254,8 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
       return nextStatus - now;
     }
     nextStatus = now + STATUS_NANOS;
-    if (services.checks().stream().allMatch(check -> check.output().equals(check.unmaskedOutput()))) {
+    if (services.checks().stream()
+        .allMatch(check -> check.output().equals(check.unmaskedOutput()))) {
       privateFile.remove();
     } else {
       privateFile.writeUnsynced(services.status(/* hasValues= */ true));

@@ -7,13 +7,17 @@ import java.time.Instant;
  *
  * @param service with its product, if that is known
  * @param status the worst status of its checks
- * @param unmaskedReason why it is unhealthy or out of rotation; otherwise empty. Only for privileged
- *     readers, see {@link CheckSecrets}
+ * @param unmaskedReason why it is unhealthy or out of rotation; otherwise empty. Only for
+ *     privileged readers, see {@link CheckSecrets}
  * @param since when it got this status, or was drained
  * @param drained whether it is taken out of service by hand, whatever its checks say
  */
 public record ServiceState(
-    LocalService service, HealthStatus status, String unmaskedReason, Instant since, boolean drained) {
+    LocalService service,
+    HealthStatus status,
+    String unmaskedReason,
+    Instant since,
+    boolean drained) {
   /**
    * Returns the masked reason, which all local users and other nodes may read. The reason for a
    * drain is not masked, because it was written for them.

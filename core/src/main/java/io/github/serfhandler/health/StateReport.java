@@ -171,8 +171,7 @@ record StateReport(
 
   static String downReason(ServiceState state) {
     if (state.status() == HealthStatus.CRITICAL && !state.drained()) {
-      return "check failed at %s: %s"
-          .formatted(ServiceFiles.time(state.since()), state.reason());
+      return "check failed at %s: %s".formatted(ServiceFiles.time(state.since()), state.reason());
     }
     return state.reason().isEmpty() ? RETURNS : state.reason();
   }

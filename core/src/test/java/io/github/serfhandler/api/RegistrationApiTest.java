@@ -264,18 +264,18 @@ class RegistrationApiTest {
             new OpenAccess(services, () -> SNAPSHOT, new NodeAddresses()),
             host -> InetAddress.getByName(names.getOrDefault(host, host)));
     names.put("db.lan", "10.0.0.1");
-    assertThat(follower.look()).isPositive();
+    follower.refresh().join();
     assertThat(only()).hasToString("db:80");
     names.put("db.lan", "10.6.6.6");
-    assertThat(follower.look()).isPositive();
+    follower.refresh().join();
     assertThat(only()).hasToString("db:80");
     services.registrar().register(service);
     names.put("db.lan", "10.7.7.7");
-    assertThat(follower.look()).isPositive();
+    follower.refresh().join();
     assertThat(only()).hasToString("db:10.7.7.7:80");
     assertThat(get("service/db").required("Address").asText()).isEqualTo("db.lan");
     names.put("db.lan", "no such host");
-    assertThat(follower.look()).isPositive();
+    follower.refresh().join();
     assertThat(only()).hasToString("db:10.7.7.7:80");
     follower.close();
   }

@@ -37,6 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CheckRunnerIT {
   private CheckRunner runner = new CheckRunner();
   private @Nullable InetSocketAddress announced;
+  private Owner owner = Owner.OPERATOR;
+  private Duration interval = Duration.ofHours(1);
 
   private CheckResult run(CheckKind kind, String... target) throws Exception {
     return run(Duration.ofSeconds(60), kind, target);
@@ -53,7 +55,7 @@ class CheckRunnerIT {
             "",
             kind,
             List.of(target),
-            Duration.ofSeconds(60),
+            interval,
             timeout,
             1,
             1,
@@ -62,6 +64,7 @@ class CheckRunnerIT {
     CompletableFuture<CheckResult> result = new CompletableFuture<>();
     runner.start(
         spec,
+        owner,
         announced,
         found -> {
           assertThat(result.complete(found)).isTrue();
@@ -400,6 +403,64 @@ class CheckRunnerIT {
       assertThat(slow).hasValue(1);
       isBack.countDown();
       assertThat(await(first).status()).isEqualTo(HealthStatus.PASSING);
+    }
+  }
+
+  @Test
+  void hangingChecksOfAUserDelayOnlyThatUser() throws Exception {
+    runner = new CheckRunner(host -> List.of(), 2);
+    CountDownLatch isBack = new CountDownLatch(1);
+    try (RawServer hanging = new RawServer(out -> isBack.await());
+        RawServer healthy = new RawServer(RawServer.status("200 OK"))) {
+      Duration hour = Duration.ofHours(1);
+      owner = new Owner(false, "alice");
+      List<CompletableFuture<CheckResult>> waiting = new ArrayList<>();
+      for (int i = 0; i < 2; i++) {
+        waiting.add(start(hour, CheckKind.HTTP, "http://" + hanging.place()));
+      }
+      CompletableFuture<CheckResult> queued = start(hour, CheckKind.TCP, healthy.place());
+      interval = Duration.ofSeconds(1);
+      assertThat(run(CheckKind.TCP, healthy.place()).problem())
+          .startsWith("2 other checks of the same user are in progress");
+      for (Owner other : List.of(new Owner(false, "bob"), Owner.ANYBODY, Owner.OPERATOR)) {
+        owner = other;
+        assertThat(run(CheckKind.TCP, healthy.place()).status()).isEqualTo(HealthStatus.PASSING);
+      }
+      assertThat(waiting).noneMatch(CompletableFuture::isDone);
+      assertThat(queued).isNotDone();
+      isBack.countDown();
+      assertThat(await(queued).status()).isEqualTo(HealthStatus.PASSING);
+    }
+  }
+
+  /** A lookup keeps its thread after its check has timed out. */
+  @Test
+  void slowLookupsOfAUserDelayOnlyThatUser() throws Exception {
+    CompletableFuture<Boolean> isBack = new CompletableFuture<>();
+    runner =
+        new CheckRunner(
+            host ->
+                host.startsWith("slow") && isBack.join()
+                    ? List.of()
+                    : List.of(InetAddress.getLoopbackAddress()));
+    try (RawServer server = new RawServer(RawServer.status("200 OK"))) {
+      String port = server.place().substring(server.place().indexOf(':'));
+      owner = new Owner(false, "alice");
+      for (int i = 0; i < 300; i++) {
+        assertThat(run(Duration.ofMillis(1), CheckKind.TCP, "slow" + i + port).problem())
+            .startsWith("cannot resolve");
+      }
+      CompletableFuture<CheckResult> queued =
+          start(Duration.ofHours(1), CheckKind.TCP, "db" + port);
+      for (Owner other : List.of(new Owner(false, "bob"), Owner.ANYBODY, Owner.OPERATOR)) {
+        owner = other;
+        assertThat(run(CheckKind.TCP, "db" + port).status()).isEqualTo(HealthStatus.PASSING);
+      }
+      assertThat(queued).isNotDone();
+      isBack.complete(true);
+      assertThat(await(queued).status()).isEqualTo(HealthStatus.PASSING);
+    } finally {
+      isBack.complete(true);
     }
   }
 
