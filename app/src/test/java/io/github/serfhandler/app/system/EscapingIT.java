@@ -75,7 +75,6 @@ class EscapingIT {
             conf_dir: DIR/conf
             rpc.addr: %s
             api.listen: 127.0.0.1:%d
-            dns.listen: 127.0.0.1:%d
             files.render:
               - haproxy
               - nginx
@@ -84,9 +83,11 @@ class EscapingIT {
               - hosts=DIR/conf/hosts
               - template=DIR/all.peb:DIR/conf/template
             """
-                .formatted(node.rpcAddr(), api, dns)
+                .formatted(node.rpcAddr(), api)
                 .replace("DIR", temp.toString()));
-    PackagedProgram agent = programs.start("agent", "--config=" + settings, "--log-level=debug");
+    PackagedProgram agent =
+        programs.start(
+            "agent", "--config=" + settings, "--log-level=debug", "--dns-listen=127.0.0.1:" + dns);
     agent.awaitErr("api listens at");
     Map<String, String> outputs = new TreeMap<>();
 
@@ -121,14 +122,18 @@ class EscapingIT {
         List.of("status", "services", "nodes", "checks", "why shop/web", "tags list", "doctor")) {
       for (String format : List.of("", " --format=json")) {
         Run run = Run.of((command + format + " --config=" + settings).split(" ", -1));
-        assertThat(run.out() + (format.isEmpty() ? "" : run.err())).as(command).isNotEmpty();
+        assertThat(run.out()).as("%s%s: %s", command, format, run.err()).isNotEmpty();
         outputs.put(command + format, run.out() + run.err());
       }
     }
     String dig = "dig +short @127.0.0.1 -p %d web.service.serf SRV".formatted(dns);
-    PackagedProgram query = programs.shell(temp, dig);
-    assertThat(query.status()).isZero();
-    assertThat(query.out()).contains("8001").matches("[\\w. \\n-]+");
+    Waiting.until(
+        "the SRV record",
+        () -> {
+          PackagedProgram query = programs.shell(temp, dig);
+          assertThat(query.status()).isZero();
+          assertThat(query.out()).contains("8001").matches("[\\w. \\n-]+");
+        });
     assertThat(agent.terminate()).isZero();
     outputs.put("log", agent.err());
     outputs.putAll(conf.texts());
