@@ -99,7 +99,10 @@ final class StatusChecks {
   /** Shows whether the resident agent handles events that another process handles, too. */
   void handlers(Settings settings, AgentStats agent) {
     if (isAlive.test(StartingAgent.pid(resident, ChangeLogger.STATUS_FILE))) {
-      Handlers.twice(settings, agent).ifPresent(text -> found.warn("handlers", text, ""));
+      Handlers.twice(settings, agent)
+          .ifPresentOrElse(
+              text -> found.warn("handlers", text, ""),
+              () -> SerfScriptChecks.run(settings, agent, found));
     }
   }
 
