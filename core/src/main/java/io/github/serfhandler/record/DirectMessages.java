@@ -2,6 +2,7 @@ package io.github.serfhandler.record;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.Member;
@@ -12,7 +13,6 @@ import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.UserEvent;
-import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.util.Addresses;
@@ -24,7 +24,6 @@ import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
@@ -36,6 +35,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,11 +43,14 @@ import org.jspecify.annotations.Nullable;
  * within milliseconds. Thread-safe.
  *
  * <p>A message is a Serf query that members do not pass on ({@link SerfMessage}), encrypted with
- * Serf's own key ({@link SerfKey}). This is no promised interface of Serf. So a message to the own
- * agent has to come back before any is sent to others, and again from time to time while some are
- * sent. If none comes back, the key may be a new one. Since all members answer the question for it,
- * a node waits for a random time before, which grows with the number of members: after a restart of
- * them all, the question of one helps the others, see {@link #renew}.
+ * the primary key of the local agent ({@link SerfKey}). When that key changes, nothing is sent
+ * until the new key is known.
+ *
+ * <p>Serf does not promise this interface. A self-test therefore sends a message to the local agent
+ * and expects it on the event stream, before any message is sent to others, and again from time to
+ * time while messages are sent. A script in Serf's {@code event_handlers} blocks that stream. So if
+ * the agent still answers a ping, and has scripts or has passed the test before, it is considered
+ * busy: sending continues, and {@link #hasFailed} stays false.
  */
 public final class DirectMessages implements RecordExchange.Sender, AutoCloseable {
   /** The name of the queries. */
@@ -62,20 +65,23 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /** So many tests fail before messages that worked count as failed: an agent may be busy. */
   private static final int MAX_FAILURES = 3;
 
-  /** How long a machine may be too busy for them. */
+  /** After this many unanswered tests over UDP, tests also use TCP. */
+  private static final int UDP_TESTS = 2;
+
+  /** How long tests have to fail, counted from the first failure, until {@link #hasFailed}. */
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
   private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
-  private static final Duration MAX_QUESTION_PAUSE = Duration.ofHours(1);
 
-  /** The part of the time before a question for each member. */
-  private static final Duration PAUSE_PER_MEMBER = Duration.ofMillis(300);
+  /** The longest delay, for each member, before a query that moves the clocks. */
+  private static final Duration CLOCK_DELAY_PER_MEMBER = Duration.ofMillis(300);
 
-  /**
-   * The own agent accepts an old key for as long as it has it, but the others may have dropped it.
-   */
-  private static final Duration KEY_AGE = Duration.ofDays(1);
+  /** The longest delay, for each member, before the keys are listed. */
+  private static final Duration KEY_DELAY_PER_MEMBER = Duration.ofMillis(20);
+
+  /** Other nodes wait about 15 seconds for a response from a node that has started. */
+  private static final Duration MAX_KEY_DELAY = Duration.ofSeconds(5);
 
   /**
    * Agents keep the IDs of all messages since the last ordinary query, and search them for each new
@@ -97,10 +103,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   private final SerfClient client;
   private final SerfKey serfKey;
-
-  /** Confined to the worker. */
-  private byte @Nullable [] unsavedKey;
-
+  private final LongSupplier failureClock;
   private final Logger log;
   private final MemberPorts ports;
   private final int maxPacket = SerfMessage.maxPayload(NAME);
@@ -108,13 +111,22 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final WorkerThread worker = new WorkerThread();
 
-  /** Between tests that fail. Confined to the worker, as the next two. */
+  // Confined to the worker.
   private final Backoff pause = new Backoff(FIRST_PAUSE, MAX_PAUSE);
+  private final ClusterQueryTimer keyQuery = new ClusterQueryTimer();
+  private final ClusterQueryTimer clockQuery = new ClusterQueryTimer();
 
-  private final Backoff questionPause = new Backoff(FIRST_PAUSE, MAX_QUESTION_PAUSE);
+  /** Whether a test has returned on this connection. */
+  private boolean hasPassed;
 
-  /** When the members may be asked, as of {@link System#nanoTime}; null while tests succeed. */
-  private @Nullable Long question;
+  /** When the first test since the last success was sent; null if none was. */
+  private @Nullable Long firstTestAt;
+
+  /** Tests sent since the last success. */
+  private int testsSent;
+
+  /** Whether a change of this node is waiting for a new key. */
+  private final AtomicBoolean isKeyUrgent = new AtomicBoolean();
 
   /** Whether no test of this connection has begun. */
   private final AtomicBoolean isNew = new AtomicBoolean();
@@ -125,19 +137,22 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /** How many messages may arrive until this node sends an ordinary query. */
   private final AtomicInteger untilQuery = new AtomicInteger(MESSAGES_PER_QUERY);
 
-  private volatile boolean works;
+  private final AtomicBoolean works = new AtomicBoolean();
 
-  /** When they worked last, or this was created. */
-  private volatile long workedAt = System.nanoTime();
+  /** Since when tests fail although the agent is neither busy nor unavailable; else null. */
+  private volatile @Nullable Long failingSince;
+
+  /** Whether the last test was held up at an agent that has scripts. */
+  private volatile boolean isRunningScript;
 
   /** Why the last test has failed. */
   private volatile String reason = "";
 
-  /** The key of the cluster; empty if it has none; null if it is not known. */
-  private volatile byte @Nullable [] key;
+  /** Where the local agent listens, and whether it encrypts. */
+  private record LocalPort(InetSocketAddress address, boolean isEncrypted) {}
 
-  /** When the key was found. Confined to the worker. */
-  private long keyFound;
+  /** Null before the first test. */
+  private volatile @Nullable LocalPort local;
 
   /** When the next test is due, as of {@link System#nanoTime}; null for none. */
   @GuardedBy("this")
@@ -161,11 +176,16 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    * Creates it; it works soon after {@link #connected}.
    *
    * @param client the agent; the caller closes it after this
-   * @param confDir the configuration directory, which keeps Serf's key
+   * @param serfKey may already know the key, as after a reload
    */
-  public DirectMessages(SerfClient client, FileStore store, Path confDir, Logger log) {
+  public DirectMessages(SerfClient client, SerfKey serfKey, Logger log) {
+    this(client, serfKey, log, System::nanoTime);
+  }
+
+  DirectMessages(SerfClient client, SerfKey serfKey, Logger log, LongSupplier failureClock) {
     this.client = client;
-    this.serfKey = new SerfKey(store, confDir, log);
+    this.serfKey = serfKey;
+    this.failureClock = failureClock;
     this.log = log;
     this.ports = new MemberPorts(log);
     worker.start("direct-messages", this::work, log);
@@ -194,31 +214,44 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   @Override
   public boolean works() {
-    return works;
+    return works.get();
   }
 
   @Override
   public boolean hasFailed() {
-    return !works
-        && failures.get() >= MAX_FAILURES
-        && System.nanoTime() - workedAt > PATIENCE.toNanos();
+    Long since = failingSince;
+    return !works() && since != null && failureClock.getAsLong() - since > PATIENCE.toNanos();
   }
 
-  /** Runs an action when {@link #works} has changed, on a thread of this object. */
+  @Override
+  public boolean isBlockedByScript() {
+    return isRunningScript;
+  }
+
+  /** Runs an action when {@link #works} has changed. The action must not wait. */
   public void onChange(Runnable listener) {
     listeners.add(listener);
   }
 
-  /** Returns why these messages do not work; empty if they do, or after few tests. */
+  /** Returns why messages fail or are delayed; empty until several tests have failed. */
   public List<Problem> problems() {
-    return works || reason.isEmpty() || failures.get() < MAX_FAILURES
+    if (failures.get() < MAX_FAILURES) {
+      return List.of();
+    } else if (isRunningScript) {
+      return List.of(
+          Problem.warning(Kind.AGENT, "service changes from other nodes are delayed")
+              .because(
+                  "the Serf agent delivers no events while a script in its event_handlers runs")
+              .fix("move the script to handlers.scripts"));
+    }
+    return works() || reason.isEmpty()
         ? List.of()
         : List.of(
             Problem.warning(
                     Kind.AGENT, "changes of services take longer: direct messages do not work")
-                .because(
-                    reason + "; only what has space in the tags is known here, and of this node")
-                .fix("let this machine reach its own Serf port by UDP, and see: serf keys -list"));
+                .because(reason + "; nodes may know only the services that fit in the Serf tags")
+                .fix(
+                    "allow TCP and UDP from this machine to its own Serf port, and check: serf keys -list"));
   }
 
   /**
@@ -229,7 +262,16 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    */
   @Override
   public void send(Collection<Member> members, byte[] payload) {
-    if (!works || members.isEmpty()) {
+    send(members, payload, /* overTcp= */ false);
+  }
+
+  @Override
+  public void sendOverTcp(Collection<Member> members, byte[] payload) {
+    send(members, payload, /* overTcp= */ true);
+  }
+
+  private void send(Collection<Member> members, byte[] payload, boolean overTcp) {
+    if (!works() || members.isEmpty()) {
       return;
     }
     long now = System.nanoTime();
@@ -243,7 +285,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         || !message.payload.equals(content)) {
       message = new Sent(content, Payload.of(query(payload)), now);
     }
-    send(addresses(members), message.query.bytes());
+    transmit(addresses(members), message.query.bytes(), overTcp);
     boolean isTestDue;
     synchronized (this) {
       last = message;
@@ -267,9 +309,11 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     synchronized (this) {
       known = time;
     }
-    if (works && !members.isEmpty() && known >= 0) {
+    if (works() && !members.isEmpty() && known >= 0) {
       byte[] query = SerfMessage.query(NAME, payload, known);
-      send(addresses(members), query);
+      isKeyUrgent.set(true); // Before the worker can find that the key has changed.
+      transmit(addresses(members), query, /* overTcp= */ false);
+      isKeyUrgent.set(!works());
       long behind = lamportTime() - known;
       synchronized (this) {
         last =
@@ -299,8 +343,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /** Passes a user event on to members, whose agents drop it if they have got it before. */
   public void passOn(Collection<Member> members, UserEvent event) {
-    if (works) {
-      send(addresses(members), SerfMessage.userEvent(event));
+    if (works() && !members.isEmpty()) {
+      transmit(addresses(members), SerfMessage.userEvent(event), /* overTcp= */ false);
     }
   }
 
@@ -308,18 +352,37 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     return members.stream().flatMap(member -> address(member).stream()).toList();
   }
 
-  private void send(List<InetSocketAddress> to, byte[] message) {
-    byte[] secret = key;
-    if (secret == null || message.length == 0) {
+  private void transmit(List<InetSocketAddress> to, byte[] message, boolean overTcp) {
+    byte[] key = message.length == 0 ? null : currentKey().orElse(null);
+    if (key == null) {
       return;
     }
-    byte[] packet = SerfMessage.packet(message, secret);
-    if (packet.length > SerfMessage.MAX_PACKET) {
-      byte[] stream = SerfMessage.stream(message, secret);
-      to.forEach(address -> ports.stream(address, stream));
+    byte[] packet = SerfMessage.packet(message, key);
+    if (overTcp || packet.length > SerfMessage.MAX_PACKET) {
+      to.forEach(address -> ports.stream(address, message, this::currentKey));
     } else {
       to.forEach(address -> ports.packet(address, packet));
     }
+  }
+
+  /**
+   * Returns the key to send with, which has no bytes if the cluster is not encrypted. If the key
+   * cannot be confirmed, returns none, and suspends sending until the worker has found the key.
+   */
+  private Optional<byte[]> currentKey() {
+    LocalPort port = local;
+    Optional<byte[]> key = Optional.empty();
+    try {
+      if (port != null) {
+        key = port.isEncrypted ? serfKey.primary(port.address) : Optional.of(new byte[0]);
+      }
+    } catch (IOException e) {
+      log.log(Level.DEBUG, "cannot confirm Serf's primary key: " + e.getMessage());
+    }
+    if (key.isEmpty() && change(false)) {
+      testSoon();
+    }
+    return key;
   }
 
   /**
@@ -360,6 +423,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         returned = System.nanoTime();
         notifyAll();
       }
+      if (failures.get() > 0) {
+        testSoon(); // The test was only late.
+      }
     }
     return false;
   }
@@ -376,15 +442,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       }
       due = null;
     }
-    Duration next;
-    try {
-      next = worker.interruptibly(this::test);
-    } finally {
-      if (unsavedKey != null) { // An interrupt would end the write.
-        serfKey.keep(unsavedKey);
-        unsavedKey = null;
-      }
-    }
+    Duration next = worker.interruptibly(this::test);
     synchronized (this) {
       if (!next.isZero() && due == null) {
         due = System.nanoTime() + next.toNanos();
@@ -397,101 +455,152 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   private Duration test() throws InterruptedException {
     if (isNew.getAndSet(false)) {
       reset();
+      keyQuery.reset();
+      hasPassed = false;
     }
+    Outcome outcome;
     try {
-      AgentStats agent = client.stats();
-      long members = Math.min(Math.max(1, agent.members()), 1_000_000);
-      if (untilQuery.get() <= 0) {
-        int all = (int) members * MESSAGES_PER_QUERY; // Each node counts.
-        untilQuery.set(all / 2 + ThreadLocalRandom.current().nextInt(all));
-        moveClocks(agent.agentName());
-      }
-      findKey(agent);
-      if (isReturned(agent.agentName())
-          || (renew(agent, members) && isReturned(agent.agentName()))) {
-        reset();
-        workedAt = System.nanoTime();
-        change(true);
-        return Duration.ZERO;
-      }
+      outcome = test(client.stats());
     } catch (SerfException e) {
-      reason = ""; // Others tell that an agent is away.
+      reason = ""; // An unavailable agent is reported elsewhere.
       log.log(Level.DEBUG, "cannot test direct messages: " + e.getMessage());
+      outcome = Outcome.UNAVAILABLE;
     }
-    boolean waitsForKey = key == null && questionPause.isReset();
-    if (!waitsForKey && failures.incrementAndGet() >= MAX_FAILURES) {
-      change(false);
+    if (outcome == Outcome.PASSED) {
+      reset();
+      hasPassed = true;
+      change(true);
+      return Duration.ZERO;
     }
-    Duration next = pause.next();
-    long left = question == null ? Long.MAX_VALUE : question - System.nanoTime();
-    return left < next.toNanos() ? Duration.ofNanos(Math.max(1, left)) : next;
+    long now = System.nanoTime();
+    if (outcome == Outcome.WAITING_FOR_KEY) {
+      return Duration.ofNanos(Math.max(1, keyQuery.dueIn(now)));
+    }
+    isRunningScript = outcome == Outcome.RUNNING_SCRIPT;
+    if (outcome != Outcome.FAILED) {
+      failingSince = null;
+    } else if (failingSince == null) {
+      failingSince = failureClock.getAsLong();
+    }
+    boolean isBusy = outcome == Outcome.BUSY || outcome == Outcome.RUNNING_SCRIPT;
+    if (failures.incrementAndGet() >= MAX_FAILURES || isBusy) {
+      change(isBusy);
+    }
+    long next = pause.next().toNanos();
+    for (ClusterQueryTimer query : List.of(keyQuery, clockQuery)) {
+      long left = query.dueIn(now);
+      next = left > 0 ? Math.min(next, left) : next;
+    }
+    return Duration.ofNanos(next);
+  }
+
+  private enum Outcome {
+    PASSED,
+    /** The keys will be listed after a random delay. */
+    WAITING_FOR_KEY,
+    /** The agent has passed before and answers a ping, but its events do not arrive. */
+    BUSY,
+    /** The agent has scripts and answers a ping, but its events do not arrive. */
+    RUNNING_SCRIPT,
+    /** The agent does not answer RPC requests. */
+    UNAVAILABLE,
+    FAILED
+  }
+
+  private Outcome test(AgentStats agent) throws InterruptedException {
+    long members = Math.min(Math.max(1, agent.members()), 1_000_000);
+    if (untilQuery.get() <= 0) {
+      int all = (int) members * MESSAGES_PER_QUERY; // Each node counts.
+      untilQuery.set(all / 2 + ThreadLocalRandom.current().nextInt(all));
+      moveClocks(agent.agentName());
+    }
+    InetSocketAddress port = localAddress(agent.agentName()).orElse(null);
+    if (port == null) {
+      reason = "Serf reports no address for this node";
+      return Outcome.FAILED;
+    }
+    local = new LocalPort(port, agent.encrypted());
+    String where = "port " + port.getPort() + " of " + port.getHostString();
+    try {
+      if (!agent.encrypted()) {
+        serfKey.offer(List.of());
+      } else if (!findKey(port, members)) {
+        reason = "the Serf agent does not list its primary key";
+        change(false);
+        return keyQuery.isDelayingFirst() ? Outcome.WAITING_FOR_KEY : Outcome.FAILED;
+      }
+      keyQuery.reset();
+      isKeyUrgent.set(false);
+      if (hasPassed || isRunningScript) {
+        change(true); // A new key needs no test before it is used.
+      }
+      if (isReturned(port) || (moveClocksIfDue(agent, members) && isReturned(port))) {
+        return Outcome.PASSED;
+      }
+      if (!agent.encrypted()) { // Otherwise, findKey has pinged the agent.
+        byte[] unused = MemberPorts.ping(port, new byte[0]);
+      }
+    } catch (IOException e) {
+      reason = "cannot ping the Serf agent at TCP " + where + ": " + e.getMessage();
+      return Outcome.FAILED;
+    }
+    reason = "the Serf agent does not deliver a test message sent to " + where;
+    if (!agent.section("event_handlers").isEmpty()) {
+      return Outcome.RUNNING_SCRIPT;
+    }
+    return hasPassed ? Outcome.BUSY : Outcome.FAILED;
   }
 
   private void reset() {
     failures.set(0);
+    failingSince = null;
+    isRunningScript = false;
+    firstTestAt = null;
+    testsSent = 0;
     pause.reset();
-    question = null;
-    questionPause.reset();
+    clockQuery.reset();
   }
 
-  private void change(boolean now) {
-    if (works != now) {
-      works = now;
-      log.log(Level.DEBUG, "direct messages " + (now ? "work" : "do not work: " + reason));
-      listeners.forEach(Runnable::run);
+  /** Sets whether messages work, and returns whether that is a change. */
+  @CanIgnoreReturnValue
+  private boolean change(boolean now) {
+    if (works.getAndSet(now) == now) {
+      return false;
     }
+    log.log(Level.DEBUG, "direct messages " + (now ? "work" : "are suspended"));
+    listeners.forEach(Runnable::run);
+    return true;
   }
 
-  private void findKey(AgentStats agent) {
-    if (!agent.encrypted()) {
-      key = new byte[0];
-      serfKey.forget();
-    } else if (key == null || key.length == 0) {
-      key = serfKey.saved().orElse(null);
-      keyFound = System.nanoTime();
-    } else if (System.nanoTime() - keyFound > KEY_AGE.toNanos()) {
-      askForKey();
+  /** Returns whether the primary key is known. If it is not, lists the keys when that is due. */
+  private boolean findKey(InetSocketAddress port, long members) throws IOException {
+    if (serfKey.primary(port).isPresent()) {
+      return true;
     }
-  }
-
-  private void askForKey() {
+    Duration delay = KEY_DELAY_PER_MEMBER.multipliedBy(isKeyUrgent.get() ? 0 : members);
+    if (!keyQuery.tryStart(
+        System.nanoTime(), delay.compareTo(MAX_KEY_DELAY) < 0 ? delay : MAX_KEY_DELAY)) {
+      return false;
+    }
     // Not with the caller's client: this may take seconds, and tags use the same connection.
     try (SerfClient own = SerfClient.open(client.options())) {
-      keyFound = System.nanoTime();
-      SerfKey.ask(own)
-          .ifPresent(
-              found -> {
-                key = found;
-                unsavedKey = found;
-              });
+      serfKey.offer(SerfKey.list(own));
     } catch (SerfException e) {
-      log.log(Level.DEBUG, "cannot read Serf's key: " + e.getMessage());
+      log.log(Level.DEBUG, "cannot list Serf's keys: " + e.getMessage());
     }
+    return serfKey.primary(port).isPresent();
   }
 
   /**
-   * Removes the known reasons why no test comes back, if it is time for that. The key may have
-   * changed. And an agent that has started with a snapshot ignores what is not newer than that,
-   * until any node sends an ordinary query, such as the question for the key.
-   *
-   * @return whether there is a reason for another test
+   * Moves the clocks if that is due, and returns whether it was. An agent that has started from a
+   * snapshot ignores messages that are not newer than the snapshot, until any node sends an
+   * ordinary query.
    */
-  private boolean renew(AgentStats agent, long members) {
-    long now = System.nanoTime();
-    long random =
-        ThreadLocalRandom.current().nextLong(PAUSE_PER_MEMBER.multipliedBy(members).toNanos());
-    if (question == null) {
-      question = now + random;
-    }
-    if (question - now > 0) {
+  private boolean moveClocksIfDue(AgentStats agent, long members) {
+    if (!clockQuery.tryStart(System.nanoTime(), CLOCK_DELAY_PER_MEMBER.multipliedBy(members))) {
       return false;
     }
-    question = now + questionPause.next().toNanos() + random;
-    if (agent.encrypted()) {
-      askForKey();
-    } else {
-      moveClocks(agent.agentName());
-    }
+    moveClocks(agent.agentName());
     return true;
   }
 
@@ -507,31 +616,34 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
                 .build());
   }
 
-  /** Sends a test to the own agent, and returns whether it has come back. */
-  private boolean isReturned(String self) throws InterruptedException {
-    if (key == null) {
-      reason = "the agent does not tell Serf's key";
-      return false;
-    }
-    Optional<InetSocketAddress> port =
-        client.members().stream()
-            .filter(member -> member.name().equals(self))
-            .findFirst()
-            .flatMap(DirectMessages::address)
-            .map(this::onThisMachine);
+  private Optional<InetSocketAddress> localAddress(String self) {
+    return client.members().stream()
+        .filter(member -> member.name().equals(self))
+        .findFirst()
+        .flatMap(DirectMessages::address)
+        .map(this::onThisMachine);
+  }
+
+  /** Sends a test to the local agent, and returns whether it or an earlier one has returned. */
+  private boolean isReturned(InetSocketAddress port) throws InterruptedException {
+    long sent = System.nanoTime();
+    long first = firstTestAt == null ? sent : firstTestAt;
+    firstTestAt = first;
     synchronized (this) {
+      if (returned != null && returned - first >= 0) {
+        return true;
+      }
       time = -1; // The agent may have been restarted.
     }
-    long sent = System.nanoTime();
-    send(port.stream().toList(), query(test));
+    byte[] query = query(test);
+    transmit(List.of(port), query, /* overTcp= */ false);
+    if (testsSent++ >= UDP_TESTS) {
+      transmit(List.of(port), query, /* overTcp= */ true);
+    }
     synchronized (this) {
-      while (returned == null || returned - sent < 0) {
+      while (returned == null || returned - first < 0) {
         long left = sent + TEST_TIMEOUT.toNanos() - System.nanoTime();
         if (left <= 0) {
-          reason =
-              port.map(to -> "UDP port " + to.getPort() + " of " + to.getHostString())
-                  .map(where -> where + " does not take them")
-                  .orElse("Serf tells no address of this node");
           return false;
         }
         TimeUnit.NANOSECONDS.timedWait(this, left);

@@ -2,6 +2,7 @@ package io.github.serfhandler.record;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.util.TimedExchange;
+import java.io.EOFException;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -9,6 +10,8 @@ import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
@@ -21,6 +24,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +37,10 @@ final class MemberPorts implements AutoCloseable {
   /** For a connection with all that it carries, and for the wait before it. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  private static final int CONNECTIONS = 4;
+  private static final int CONNECTIONS = 8;
+
+  private static final int PING_TIMEOUT_MILLIS = 3000;
+  private static final int MAX_PING_RESPONSE = 1024;
 
   /** What waits for a connection, in bytes; more is dropped. */
   private static final int MAX_WAITING = 8 << 20;
@@ -85,6 +92,25 @@ final class MemberPorts implements AutoCloseable {
     return Optional.empty();
   }
 
+  /**
+   * Pings the local agent over TCP and returns its response. An agent also responds if it cannot
+   * decrypt the ping, and while it runs a script.
+   *
+   * @param key empty if the cluster has none
+   */
+  static byte[] ping(InetSocketAddress agent, byte[] key) throws IOException {
+    try (Socket connection = new Socket(Proxy.NO_PROXY)) {
+      connection.connect(agent, PING_TIMEOUT_MILLIS);
+      connection.setSoTimeout(PING_TIMEOUT_MILLIS);
+      connection.getOutputStream().write(SerfMessage.ping(key));
+      byte[] response = connection.getInputStream().readNBytes(MAX_PING_RESPONSE);
+      if (response.length == 0) {
+        throw new EOFException("connection closed without a response");
+      }
+      return response;
+    }
+  }
+
   /** Sends a packet. */
   void packet(InetSocketAddress to, byte[] bytes) {
     try {
@@ -104,8 +130,12 @@ final class MemberPorts implements AutoCloseable {
     return socket;
   }
 
-  /** Sends bytes over a connection, later, on another thread. */
-  void stream(InetSocketAddress to, byte[] bytes) {
+  /**
+   * Sends a message over a connection, later, on another thread.
+   *
+   * @param key returns the key to use at that moment; if it returns none, the message is dropped
+   */
+  void stream(InetSocketAddress to, byte[] bytes, Supplier<Optional<byte[]>> key) {
     long begin = System.nanoTime();
     if (!room.tryAcquire(bytes.length)) {
       log.log(Level.DEBUG, "too many long messages wait; one to " + to + " is dropped");
@@ -114,8 +144,11 @@ final class MemberPorts implements AutoCloseable {
     connections.execute(
         () -> {
           try {
-            if (System.nanoTime() - begin < TIMEOUT.toNanos()) {
-              byte[] unused = TimedExchange.run(to, bytes, 1, TIMEOUT);
+            Optional<byte[]> secret =
+                System.nanoTime() - begin < TIMEOUT.toNanos() ? key.get() : Optional.empty();
+            if (secret.isPresent()) {
+              byte[] unused =
+                  TimedExchange.run(to, SerfMessage.stream(bytes, secret.get()), 1, TIMEOUT);
             }
           } catch (IOException e) {
             failed(to, e);

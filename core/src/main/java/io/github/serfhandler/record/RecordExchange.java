@@ -11,6 +11,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
@@ -51,6 +52,8 @@ import org.jspecify.annotations.Nullable;
  * {"id": …, "node": "web1", "record": {…}}        its answer; no record if the asker has it
  * }</pre>
  *
+ * <p>Where UDP packets do not arrive, messages use TCP; see {@link TcpFallback}.
+ *
  * <p>Any member can send any of these. So the work for them is limited: what is too much is dropped
  * or waits, and costs no more than time.
  */
@@ -59,6 +62,12 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
 
   /** A lost packet would otherwise cost the time that tags need. */
   private static final long REPEAT_NANOS = Duration.ofMillis(200).toNanos();
+
+  /** A message of this length fits the smallest MTU of IPv4, 576 bytes, with all its headers. */
+  private static final int SMALL_MESSAGE = 400;
+
+  /** How many nodes a problem names. */
+  private static final int NAMED_NODES = 3;
 
   /** From one write of the files to the next, while changes go on. */
   private static final long SAVE_NANOS = Duration.ofMillis(500).toNanos();
@@ -85,6 +94,11 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
 
   /** A node that has started and is silent for so many questions, 15 seconds, has no record. */
   private static final int CHECKS = 8;
+
+  /** Between announcements of a node that has started and cannot receive those questions. */
+  private static final long ANNOUNCE_NANOS = Duration.ofSeconds(5).toNanos();
+
+  private static final int MAX_ANNOUNCEMENTS = 24;
 
   /** How long a node may need to ask for the first record. */
   private static final long SETTLE_NANOS = Duration.ofSeconds(5).toNanos();
@@ -123,6 +137,11 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
       send(members, message);
     }
 
+    /** Sends a message over TCP. A member that also gets it from {@link #send} receives it once. */
+    default void sendOverTcp(Collection<Member> members, byte[] message) {
+      send(members, message);
+    }
+
     /** Returns the longest message that needs no connection. */
     int maxPacket();
 
@@ -131,6 +150,11 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
 
     /** Returns whether messages have not arrived for minutes, as several tests have shown. */
     boolean hasFailed();
+
+    /** Returns whether incoming messages wait for a script of the local Serf agent. */
+    default boolean isBlockedByScript() {
+      return false;
+    }
   }
 
   /** A question that is open until the copy is there, and a moment longer. Guarded. */
@@ -157,12 +181,13 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
   }
 
   /** A question of another node that waits for its answer, and the hash that it has. */
-  private record Asked(String node, String by, String id, String have) {}
+  private record Asked(String node, String by, String id, String have, boolean needsTcp) {}
 
   private final Sender sender;
   private final NodeRecords records;
   private final RecordFiles files;
   private final OwnRecord own;
+  private final TcpFallback tcp;
   private final LongSupplier nanoTime;
   private final RandomGenerator random;
   private final WorkerThread worker = new WorkerThread();
@@ -196,6 +221,8 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
   // Of the worker.
   private byte[] repeated = new byte[0];
   private long repeatAt;
+  private int announcementsLeft = MAX_ANNOUNCEMENTS;
+  private long announceAt;
   private @Nullable Long saveAt;
   private long savedAt;
   private final RateLimit sending;
@@ -223,9 +250,11 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     this.random = random;
     long now = nanoTime.getAsLong();
     this.savedAt = now;
+    this.announceAt = now;
     this.reading = new RateLimit(READ_BYTES_PER_SECOND, READ_AT_ONCE, now);
     this.sending = new RateLimit(SENT_BYTES_PER_SECOND, SENT_AT_ONCE, now);
     this.own = files.own(random);
+    this.tcp = new TcpFallback(random, () -> catalog.nodes().size());
     files.read(records);
     own.record().ifPresent(record -> records.restore(record, Instant.now()));
     records.onChange(listener);
@@ -285,6 +314,22 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     return catalog.nodes().stream()
         .filter(node -> node.status() == MemberStatus.ALIVE && !node.name().equals(self))
         .anyMatch(node -> hasOwn || node.tags().containsKey(Node.RECORD));
+  }
+
+  /** Returns a note if messages use TCP because UDP does not work. */
+  public List<Problem> transportProblems() {
+    List<String> nodes = tcp.nodesWithoutUdp().stream().filter(this::isAlive).toList();
+    if (nodes.isEmpty()) {
+      return List.of();
+    }
+    String names =
+        String.join(", ", nodes.subList(0, Math.min(nodes.size(), NAMED_NODES)))
+            + (nodes.size() > NAMED_NODES ? " and " + (nodes.size() - NAMED_NODES) + " more" : "");
+    return List.of(
+        Problem.of(
+                Problem.Severity.NOTE, Problem.Kind.AGENT, "service records arrive over TCP only")
+            .because("requests over UDP to " + names + " get no response")
+            .fix("allow UDP from any source port to Serf's port, in both directions"));
   }
 
   /** Returns whether a service of this node has not worked yet, as far as others know. */
@@ -406,7 +451,7 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
       if (message.member("ask").isPresent()) {
         asked(message);
       } else if (message.member("id").isPresent()) {
-        answered(message);
+        answered(message, /* overTcp= */ payload.length > sender.maxPacket());
       } else if (message.member("hash").isPresent()) {
         changed(message);
       }
@@ -436,8 +481,10 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
       return;
     }
     String have = question.member("have").map(JsonValue::asText).orElse("");
+    String id = question.required("id").asText();
+    boolean needsTcp = tcp.requestReceived(by, id, nanoTime.getAsLong());
     synchronized (this) {
-      asked.put(by, new Asked(node, by, question.required("id").asText(), have));
+      asked.put(by, new Asked(node, by, id, have, needsTcp));
     }
     if (node.equals(self) && own.addReader(by)) {
       isUnsaved = true;
@@ -449,10 +496,11 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     return catalog.node(node).map(Node::status).equals(Optional.of(MemberStatus.ALIVE));
   }
 
-  private void answered(JsonObject answer) {
+  private void answered(JsonObject answer, boolean overTcp) {
     String node = answer.required("node").asText();
+    String id = answer.required("id").asText();
     Question question = question(node);
-    if (question == null || !question.id.equals(answer.required("id").asText())) {
+    if (tcp.probeAnswered(node, id) || question == null || !TcpFallback.matches(id, question.id)) {
       return;
     }
     NodeRecord record =
@@ -468,6 +516,10 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
         && (isFromOwner || record.hash().equals(tag(node)))
         && records.put(record, question.seen)) {
       end(question);
+      if (overTcp) {
+        tcp.startProbing(node, nanoTime.getAsLong());
+        worker.signal();
+      }
     }
   }
 
@@ -529,15 +581,74 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
       sendChange(now);
       next = Math.min(repeat(now), sendQuestions(now));
       sendAnswers(now);
+      next = Math.min(next, Math.min(sendProbes(now), announce(now)));
     }
     long wait = sending.waitAt(now);
     return wait > 0 ? Math.min(next, wait) : next;
   }
 
-  private void send(Collection<String> to, byte[] message, long now) {
-    List<Member> members = members(to);
+  private void send(List<Member> members, byte[] message, long now) {
     sender.send(members, message);
     count(members, message, now);
+  }
+
+  private void sendToReaders(byte[] message, long now) {
+    List<Member> readers = members(own.readers());
+    send(readers, message, now);
+    sendOverTcp(readers, message, now);
+  }
+
+  /** Sends a message that fits a packet over TCP as well, to the members that need it. */
+  private void sendOverTcp(List<Member> members, byte[] message, long now) {
+    List<Member> some = members.stream().filter(one -> tcp.needsTcp(one.name(), now)).toList();
+    if (!some.isEmpty() && message.length <= sender.maxPacket()) {
+      sender.sendOverTcp(some, message);
+      count(some, message, now);
+    }
+  }
+
+  /**
+   * Announces the own record while a script blocks the local agent after a start. Other nodes would
+   * otherwise take the silence for a release without records, and drop their copies.
+   */
+  private long announce(long now) {
+    if (announcementsLeft == 0 || !sender.isBlockedByScript()) {
+      return WorkerThread.NEVER;
+    }
+    if (announceAt - now <= 0) {
+      announcementsLeft--;
+      announceAt = now + ANNOUNCE_NANOS;
+      sendHash(now);
+    }
+    return announceAt - now;
+  }
+
+  private void sendHash(long now) {
+    own.record().ifPresent(record -> sendToReaders(RecordMessage.write(hash(record.hash())), now));
+  }
+
+  private long sendProbes(long now) {
+    for (TcpFallback.Request probe : tcp.dueProbes(now)) {
+      String node = probe.node();
+      if (isAlive(node) && records.get(node).isPresent()) {
+        sendRequest(node, request(node, node, probe.id()), now);
+      } else {
+        tcp.stopProbing(node);
+      }
+    }
+    return tcp.nextProbeIn(now);
+  }
+
+  private JsonObject request(String node, String to, String id) {
+    JsonObject.Builder message =
+        JsonObject.builder().put("ask", node).put("to", to).put("by", self).put("id", id);
+    records.get(node).ifPresent(copy -> message.put("have", copy.hash()));
+    return message.build();
+  }
+
+  /** The length of its ID alone decides whether a request uses TCP. */
+  private void sendRequest(String to, JsonObject request, long now) {
+    send(members(List.of(to)), RecordMessage.write(request), now);
   }
 
   private void count(List<Member> members, byte[] message, long now) {
@@ -562,6 +673,7 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     List<Member> readers = members(own.readers());
     sender.sendFirst(readers, message);
     count(readers, message, now);
+    sendOverTcp(readers, message, now);
     repeated = message;
     repeatAt = now + REPEAT_NANOS;
   }
@@ -577,7 +689,11 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     } else if (repeatAt - now > 0) {
       return repeatAt - now;
     }
-    send(own.readers(), repeated, now);
+    sendToReaders(repeated, now);
+    if (repeated.length
+        > SMALL_MESSAGE) { // If the path dropped it, the reader requests the record.
+      sendHash(now);
+    }
     repeated = new byte[0];
     return WorkerThread.NEVER;
   }
@@ -613,7 +729,12 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
         answer.put("record", json);
         sending.add(record.size() / TEXT_PER_BYTE, now);
       }
-      send(List.of(question.by()), RecordMessage.write(answer.build()), now);
+      List<Member> requester = members(List.of(question.by()));
+      byte[] message = RecordMessage.write(answer.build());
+      send(requester, message, now);
+      if (question.needsTcp()) {
+        sendOverTcp(requester, message, now);
+      }
     }
   }
 
@@ -657,22 +778,17 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
           question.seen = tag(node);
           question.due = now + question.attempts * PAUSE_NANOS;
           String to = isForOther ? otherThan(node) : node;
-          JsonObject.Builder message =
-              JsonObject.builder()
-                  .put("ask", node)
-                  .put("to", to)
-                  .put("by", self)
-                  .put("id", question.id);
-          records.get(node).ifPresent(copy -> message.put("have", copy.hash()));
-          due.add(Map.entry(to, message.build()));
+          String id = tcp.requestId(to, question.id, question.attempts);
+          due.add(Map.entry(to, request(node, to, id)));
         }
         next = Math.min(next, question.due - now);
       }
     }
     if (hasStarted) {
+      announcementsLeft = 0;
       own.record().ifPresent(record -> tell(RecordMessage.write(hash(record.hash())), now));
     }
-    due.forEach(one -> send(List.of(one.getKey()), RecordMessage.write(one.getValue()), now));
+    due.forEach(one -> sendRequest(one.getKey(), one.getValue(), now));
     for (String node : older) {
       records.remove(node);
       if (own.removeReader(node)) { // Else it may still wait for Serf's key, at its first start.
@@ -717,6 +833,7 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     Set<String> present =
         catalog.nodes().stream().map(Node::name).collect(Collectors.toUnmodifiableSet());
     own.keepReaders(present);
+    tcp.retain(present);
     files.keep(own, /* isUrgent= */ false);
     files.write(records, present);
   }

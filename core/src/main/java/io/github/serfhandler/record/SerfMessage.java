@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
+import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
@@ -28,9 +29,11 @@ final class SerfMessage {
   private static final int USER_EVENT = 3; // messageUserEventType
   private static final int QUERY = 4; // messageQueryType
   private static final int NO_BROADCAST = 2;
+  private static final int PING = 0;
   private static final int USER_MESSAGE = 8;
   private static final int ENCRYPTED = 10;
   private static final int ENCRYPTION_VERSION = 1;
+  private static final int STREAM_HEADER = 5;
   private static final int NONCE = 12;
   private static final int TAG = 16;
 
@@ -105,13 +108,51 @@ final class SerfMessage {
     text(out, "UserMsgLen");
     number(out, message.length);
     out.writeBytes(message);
-    byte[] content = out.toByteArray();
+    return framed(out.toByteArray(), key);
+  }
+
+  /** Returns memberlist's ping for a connection. The agent responds under its primary key. */
+  static byte[] ping(byte[] key) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.write(PING);
+    out.write(0x80 | 1);
+    text(out, "SeqNo");
+    out.write(0);
+    return framed(out.toByteArray(), key);
+  }
+
+  private static byte[] framed(byte[] content, byte[] key) {
     if (key.length == 0) {
       return content;
     }
     int length = 1 + NONCE + content.length + TAG;
-    byte[] head = ByteBuffer.allocate(5).put((byte) ENCRYPTED).putInt(length).array();
-    return ByteBuffer.allocate(5 + length).put(head).put(encrypted(content, key, head)).array();
+    byte[] head = ByteBuffer.allocate(STREAM_HEADER).put((byte) ENCRYPTED).putInt(length).array();
+    return ByteBuffer.allocate(STREAM_HEADER + length)
+        .put(head)
+        .put(encrypted(content, key, head))
+        .array();
+  }
+
+  /** Returns whether the bytes that an agent sent over a connection are encrypted with a key. */
+  static boolean isEncryptedWith(byte[] stream, byte[] key) {
+    int nonce = STREAM_HEADER + 1;
+    if (stream.length < nonce + NONCE + TAG || stream[0] != ENCRYPTED) {
+      return false;
+    }
+    try {
+      Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+      cipher.init(
+          Cipher.DECRYPT_MODE,
+          new SecretKeySpec(key, "AES"),
+          new GCMParameterSpec(TAG * Byte.SIZE, stream, nonce, NONCE));
+      cipher.updateAAD(stream, 0, STREAM_HEADER);
+      byte[] unused = cipher.doFinal(stream, nonce + NONCE, stream.length - nonce - NONCE);
+      return true;
+    } catch (AEADBadTagException e) {
+      return false;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("AES-GCM is missing", e);
+    }
   }
 
   private static byte[] encrypted(byte[] message, byte[] key, byte[] authenticated) {

@@ -14,19 +14,18 @@ import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.StreamGap;
 import io.github.serfhandler.client.UserEvent;
-import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -57,13 +56,13 @@ class DirectMessagesIT {
     final RecordingLog log = new RecordingLog();
     final List<Payload> payloads = new CopyOnWriteArrayList<>();
     final List<String> userEvents = new CopyOnWriteArrayList<>();
+    final AtomicLong clock = new AtomicLong();
     final SerfClient client;
     final DirectMessages messages;
 
     Node(SerfNode agent) {
       client = SerfClient.open(SerfClientOptions.builder().address(agent.rpc()).build());
-      FileStore store = new FileStore(Clock.systemUTC(), log::add);
-      messages = new DirectMessages(client, store, folder.resolve(agent.name()), log);
+      messages = new DirectMessages(client, new SerfKey(), log, clock::get);
       EventStream stream = client.stream(EventFilter.all());
       messages.connected();
       Thread reader = new Thread(() -> read(stream), "reader");
@@ -150,8 +149,37 @@ class DirectMessagesIT {
             });
   }
 
+  private static void changeKeys(SerfNode agent, String change) {
+    agent.cli(List.of("keys", change));
+  }
+
   @Test
-  void arriveEncryptedAlsoAfterNewKeysAndRestarts() throws Exception {
+  void areSentAndDoNotFailWhileAScriptBlocksTheAgent() throws Exception {
+    Path done = folder.resolve("done");
+    String script = "user:deploy=while [ -d %s ] && [ ! -e %s ]; do sleep 0.1; done";
+    List<SerfNode> agents =
+        cluster.startJoined(
+            List.of(
+                SerfOptions.named("a").withEventHandler(script.formatted(folder, done)),
+                SerfOptions.named("b")));
+    agents.get(0).cli(List.of("event", "-coalesce=false", "deploy"));
+    try (Node a = new Node(agents.get(0));
+        Node b = new Node(agents.get(1))) {
+      awaitWay(a, b);
+      await()
+          .untilAsserted(
+              () -> assertThat(a.messages.problems().toString()).contains("event_handlers"));
+      a.clock.addAndGet(Duration.ofHours(1).toNanos());
+      assertThat(a.messages.hasFailed()).isFalse();
+      assertThat(a.messages.works()).isTrue();
+
+      Files.createFile(done);
+      await().untilAsserted(() -> assertThat(a.messages.problems()).isEmpty());
+    }
+  }
+
+  @Test
+  void useThePrimaryKeyThroughoutARotation() throws Exception {
     List<SerfNode> agents =
         cluster.startJoined(
             List.of(
@@ -162,18 +190,27 @@ class DirectMessagesIT {
       a.awaitWorking();
       exchange(a, List.of(b));
       passOn(a, List.of(b));
-      Path saved = folder.resolve("a/.serf-handler/serf-key.json");
-      assertThat(saved).content().contains(KEY);
-      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(saved)))
-          .isEqualTo("rw-------");
 
-      for (String change : List.of("-install", "-use")) {
-        agents.get(0).cli(List.of("keys", change + "=" + NEW_KEY));
-      }
-      agents.get(0).cli(List.of("keys", "-remove=" + KEY));
-      a.messages.connected();
-      await().untilAsserted(() -> assertThat(saved).content().contains(NEW_KEY));
+      changeKeys(agents.get(0), "-install=" + NEW_KEY);
       awaitWay(a, b);
+      changeKeys(agents.get(0), "-use=" + NEW_KEY);
+      SerfNode joined = cluster.start(SerfOptions.named("c").withEncryptKey(NEW_KEY));
+      joined.join(agents.get(0));
+      try (Node c = new Node(joined)) {
+        awaitWay(a, c); // The old key is still installed on a.
+        awaitWay(c, a);
+      }
+
+      // Node b has been idle since before the rotation, and now only relays events.
+      changeKeys(agents.get(0), "-remove=" + KEY);
+      UserEvent event = new UserEvent(9, "secret", Payload.ofText("x"), /* coalesce= */ false);
+      await()
+          .untilAsserted(
+              () -> {
+                b.messages.passOn(b.client.members(), event);
+                assertThat(a.userEvents).contains("secret x");
+              });
+      assertThat(agents.get(0).log()).doesNotContain("Decrypt packet failed");
       assertThat(String.join("\n", a.log.lines())).doesNotContain(KEY).doesNotContain(NEW_KEY);
     }
   }

@@ -7,47 +7,40 @@ import static org.awaitility.Awaitility.await;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
-import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import java.io.IOException;
-import java.net.DatagramPacket;
-import java.net.DatagramSocket;
 import java.net.InetAddress;
-import java.nio.file.Path;
-import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests with a fake agent whose Serf port is a socket of the test. */
 class DirectMessagesTest {
-  @TempDir Path folder;
-
   private final RecordingLog log = new RecordingLog();
   private final FakeAgent agent = FakeAgent.start();
-  private DatagramSocket port;
+  private final AtomicLong now = new AtomicLong();
+  private FakeSerfPort port;
   private SerfClient client;
   private DirectMessages messages;
 
   @BeforeEach
   void start() throws IOException {
-    port = new DatagramSocket(0, InetAddress.getLoopbackAddress());
-    agent.members(FakeMember.named("fake").withPort(port.getLocalPort()));
+    port = FakeSerfPort.open(InetAddress.getLoopbackAddress());
+    agent.members(FakeMember.named("fake").withPort(port.number()));
     client = SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
-    FileStore store = new FileStore(Clock.systemUTC(), log::add);
-    messages = new DirectMessages(client, store, folder, log);
+    messages = new DirectMessages(client, new SerfKey(), log, now::get);
   }
 
   @AfterEach
-  void close() {
+  void close() throws IOException {
     messages.close();
     client.close();
     agent.close();
@@ -56,11 +49,7 @@ class DirectMessagesTest {
 
   /** Returns the payload of the next message. */
   private byte[] next() throws IOException {
-    DatagramPacket packet = new DatagramPacket(new byte[1500], 1500);
-    port.receive(packet);
-    String text = new String(packet.getData(), 0, packet.getLength(), ISO_8859_1);
-    int payload = text.indexOf("Payload") + "Payload".length();
-    return text.substring(payload + (text.charAt(payload) == 0xda ? 3 : 1)).getBytes(ISO_8859_1);
+    return port.nextPacket();
   }
 
   @Test
@@ -102,8 +91,8 @@ class DirectMessagesTest {
   @Test
   void areTestedBehindNatWhereTheAgentListens() throws Exception {
     port.close();
-    port = new DatagramSocket(0, InetAddress.getByName("127.0.0.2"));
-    agent.members(FakeMember.named("fake").withAddr("192.0.2.1").withPort(port.getLocalPort()));
+    port = FakeSerfPort.open(InetAddress.getByName("127.0.0.2"));
+    agent.members(FakeMember.named("fake").withAddr("192.0.2.1").withPort(port.number()));
     messages.connected();
     messages.received(next());
     await().until(messages::works);
@@ -111,17 +100,39 @@ class DirectMessagesTest {
 
   @Test
   @Tag("slow")
-  void tellWhyTheyDoNotWork() {
+  void failFiveMinutesAfterTheFirstFailedTestAndTellWhy() throws Exception {
+    messages.connected();
+    messages.received(next());
+    await().until(messages::works);
+    now.addAndGet(Duration.ofHours(1).toNanos()); // An idle node makes no tests.
+    port.answersPings = false;
     messages.connected();
     await().until(() -> !messages.problems().isEmpty());
     assertThat(messages.works()).isFalse();
     assertThat(messages.problems())
-        .extracting(Problem::toString)
-        .containsExactly(
-            ("changes of services take longer: direct messages do not work: UDP port %d of 127.0.0.1"
-                    + " does not take them; only what has space in the tags is known here, and of this node; let this machine reach its own Serf port by UDP, and see:"
-                    + " serf keys -list")
-                .formatted(port.getLocalPort()));
+        .singleElement()
+        .asString()
+        .contains("cannot ping the Serf agent at TCP port " + port.number() + " of 127.0.0.1");
+    assertThat(messages.hasFailed()).isFalse();
+    now.addAndGet(Duration.ofMinutes(6).toNanos());
+    assertThat(messages.hasFailed()).isTrue();
+  }
+
+  @Test
+  @Tag("slow")
+  void areTestedOverTcpIfPacketsDoNotArrive() throws Exception {
+    messages.connected();
+    messages.received(port.nextStream());
+    await().until(messages::works);
+  }
+
+  @Test
+  void useTcpOnRequest() throws Exception {
+    messages.connected();
+    messages.received(next());
+    await().until(messages::works);
+    messages.sendOverTcp(client.members(), new byte[] {4});
+    await().until(() -> port.nextStream()[0] == 4);
   }
 
   @Test
@@ -141,7 +152,7 @@ class DirectMessagesTest {
     messages.connected();
     messages.received(next());
     await().until(messages::works);
-    FakeMember self = FakeMember.named("fake").withPort(port.getLocalPort());
+    FakeMember self = FakeMember.named("fake").withPort(port.number());
     agent.members(
         FakeMember.named("none").withAddr("0.0.0.0"), FakeMember.named("zero").withPort(0), self);
     messages.send(client.members(), new byte[] {3});

@@ -250,6 +250,17 @@ class RecordExchangeTest {
     assertThat(shown(first, third)).isEqualTo(SERVICES);
   }
 
+  /** For example, a deployment script in Serf's event_handlers restarts serf-handler. */
+  @Test
+  void othersKeepTheRecordOfANodeThatStartsWhileItsAgentRunsAScript() {
+    third.runsScript = true;
+    third.start();
+    for (int seconds = 0; seconds < 90; seconds++) {
+      fleet.pass(Duration.ofSeconds(1));
+      assertThat(shown(first, third)).isEqualTo(SERVICES);
+    }
+  }
+
   @Test
   void aClonedMachineHasItsOwnRecord() {
     third.leave();

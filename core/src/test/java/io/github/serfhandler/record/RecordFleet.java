@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.ToIntBiFunction;
 import java.util.random.RandomGenerator;
 
 /**
@@ -71,6 +72,14 @@ final class RecordFleet {
   long maxDelay = 2 * MILLIS;
 
   boolean isDivided;
+
+  /** The longest packet that arrives from one node at another; -1 if UDP is blocked. */
+  ToIntBiFunction<Peer, Peer> pathMtu = (from, to) -> Integer.MAX_VALUE;
+
+  boolean isTcpBlocked;
+
+  /** TCP connections since the start. */
+  long connections;
 
   /** Messages and bytes since the start. */
   long messages;
@@ -224,6 +233,12 @@ final class RecordFleet {
     /** Whether an older version runs. */
     boolean isOlder;
 
+    /** Whether a script blocks the event stream of its agent. */
+    boolean runsScript;
+
+    /** Whether it acts like the release that sends every short message as a packet only. */
+    boolean lacksTcpFallback;
+
     private long startedAt;
 
     Peer(int number) {
@@ -297,7 +312,7 @@ final class RecordFleet {
         later(
             other == this ? 0 : random.nextLong(500 * MILLIS),
             () -> {
-              if (other.exchange != null) {
+              if (other.exchange != null && !other.runsScript) {
                 other.exchange.started(name);
                 other.wake(0);
               }
@@ -428,13 +443,33 @@ final class RecordFleet {
     }
 
     @Override
+    public boolean isBlockedByScript() {
+      return runsScript;
+    }
+
+    @Override
     public void send(Collection<Member> members, byte[] message) {
+      send(members, message, message.length <= maxPacket());
+    }
+
+    @Override
+    public void sendOverTcp(Collection<Member> members, byte[] message) {
+      if (!lacksTcpFallback) {
+        send(members, message, /* isPacket= */ false);
+      }
+    }
+
+    private void send(Collection<Member> members, byte[] message, boolean isPacket) {
       for (Member member : members) {
         Peer to = peers.get(member.port() - 1);
-        boolean isPacket = message.length <= maxPacket();
+        connections += isPacket ? 0 : 1;
         messages++;
         bytes += message.length + (isPacket ? 150 : 500);
-        if ((!isPacket || random.nextDouble() >= loss) && !isFar(number, to.number)) {
+        boolean arrives =
+            isPacket
+                ? random.nextDouble() >= loss && message.length <= pathMtu.applyAsInt(this, to)
+                : !isTcpBlocked;
+        if (arrives && !isFar(number, to.number)) {
           later(random.nextLong(maxDelay) + MILLIS / 5, () -> to.receive(message));
         }
       }
@@ -448,7 +483,7 @@ final class RecordFleet {
     private void receive(byte[] message) {
       if (exchange == null) {
         other.accept(message(message));
-      } else if (status == MemberStatus.ALIVE) {
+      } else if (status == MemberStatus.ALIVE && !runsScript) {
         exchange.received(message);
         wake(0);
       }

@@ -35,6 +35,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.problem.RecentIncidents;
+import io.github.serfhandler.record.SerfKey;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.sync.PeerException;
@@ -87,6 +88,7 @@ final class Resident {
   /** Why the last change of the settings has no effect. */
   private volatile List<Problem> settingsProblems = List.of();
 
+  private final SerfKey serfKey = new SerfKey();
   private final FleetWatch fleet =
       new FleetWatch(
           this::client, problems, Cli.version(), Clock.systemUTC(), System::nanoTime, LOG);
@@ -284,7 +286,8 @@ final class Resident {
               settings,
               plan.work(),
               agent,
-              new RunningWork.Shared(metrics, services, network, configuration, problems, fleet),
+              new RunningWork.Shared(
+                  metrics, services, network, configuration, problems, fleet, serfKey),
               stop::wake);
     } catch (RuntimeException e) {
       if (old != null && old != lock) {

@@ -58,6 +58,7 @@ import io.github.serfhandler.record.MissingRecords.Cause;
 import io.github.serfhandler.record.NodeRecords;
 import io.github.serfhandler.record.RecordExchange;
 import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.record.SerfKey;
 import io.github.serfhandler.rollout.NodeEffects;
 import io.github.serfhandler.rollout.NodeRollouts;
 import io.github.serfhandler.rule.ChangeCommands;
@@ -114,7 +115,8 @@ final class RunningWork implements AutoCloseable {
       NetworkServices network,
       LocalConfiguration configuration,
       ProblemList problems,
-      FleetWatch fleet) {}
+      FleetWatch fleet,
+      SerfKey serfKey) {}
 
   private final Settings settings;
   private final Shared shared;
@@ -175,6 +177,7 @@ final class RunningWork implements AutoCloseable {
       SettingsReview review = SettingsReview.of(settings, work.files());
       review.failures().forEach(warnings);
       review.warnings().forEach(warnings);
+      shared.serfKey().migrate(store, confDir, LOG);
     }
     boolean started = false;
     try {
@@ -326,10 +329,12 @@ final class RunningWork implements AutoCloseable {
     tell(
         "messages",
         RETRIES,
-        () ->
-            direct == null || exchange == null || direct.works() || !exchange.isNeeded()
-                ? List.of()
-                : direct.problems());
+        () -> {
+          List<Problem> found = direct == null ? List.of() : direct.problems();
+          return found.isEmpty() || exchange == null || !exchange.isNeeded() ? List.of() : found;
+        });
+    tell("transport", RETRIES, exchange == null ? List::of : exchange::transportProblems);
+    tell("serf-key", RETRIES, shared.serfKey()::problems);
     tell("rollouts", RETRIES, rollouts == null ? List::of : rollouts::problems);
     tell("run", RETRIES, programs::problems);
     tell("network", RETRIES, shared.network()::problems);
@@ -376,7 +381,7 @@ final class RunningWork implements AutoCloseable {
   /** Lets this node tell the others of its services, and know theirs, without Serf's tags. */
   private RecordExchange exchange(AgentConnection agent, NodeRecords records, FileStore store) {
     Path confDir = settings.value(SettingsTable.CONF_DIR);
-    DirectMessages direct = new DirectMessages(agent.client(), store, confDir, LOG);
+    DirectMessages direct = new DirectMessages(agent.client(), shared.serfKey(), LOG);
     messages = direct;
     RecordExchange exchange = new RecordExchange(direct, records, store, confDir);
     direct.onChange(exchange::wake);
