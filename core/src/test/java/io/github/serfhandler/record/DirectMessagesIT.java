@@ -199,10 +199,10 @@ class DirectMessagesIT {
       try (Node c = new Node(joined)) {
         awaitWay(a, c); // The old key is still installed on a.
         awaitWay(c, a);
+        changeKeys(agents.get(0), "-remove=" + KEY);
       }
 
       // Node b has been idle since before the rotation, and now only relays events.
-      changeKeys(agents.get(0), "-remove=" + KEY);
       UserEvent event = new UserEvent(9, "secret", Payload.ofText("x"), /* coalesce= */ false);
       await()
           .untilAsserted(
