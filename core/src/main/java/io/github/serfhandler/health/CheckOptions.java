@@ -19,6 +19,7 @@ import java.util.TreeMap;
  * @param warnAfter failures in a row after which a check warns that has not failed yet; 0 for never
  * @param separate whether it was registered by itself, and not with its service
  * @param unused members of the registration that change nothing, for clients that compare them
+ * @param verifiesCertificate whether a check over TLS verifies the server's certificate and name
  */
 public record CheckOptions(
     String notes,
@@ -28,7 +29,8 @@ public record CheckOptions(
     boolean warningFails,
     int warnAfter,
     boolean separate,
-    JsonObject unused) {
+    JsonObject unused,
+    boolean verifiesCertificate) {
 
   /** Nothing of all this. */
   public static final CheckOptions NONE =
@@ -83,6 +85,33 @@ public record CheckOptions(
     }
   }
 
+  /** Creates the options of a check that accepts any certificate. */
+  public CheckOptions(
+      String notes,
+      Request request,
+      boolean tls,
+      String serverName,
+      boolean warningFails,
+      int warnAfter,
+      boolean separate,
+      JsonObject unused) {
+    this(
+        notes,
+        request,
+        tls,
+        serverName,
+        warningFails,
+        warnAfter,
+        separate,
+        unused,
+        /* verifiesCertificate= */ false);
+  }
+
+  /** Returns how a check connects to a server over TLS. */
+  CheckTls tlsAt(InetSocketAddress place, String protocol) {
+    return new CheckTls(serverAt(place), protocol, verifiesCertificate);
+  }
+
   /** Returns the name that a server with TLS expects. */
   String serverAt(InetSocketAddress place) {
     return serverName.isEmpty() ? place.getHostString() : serverName;
@@ -90,6 +119,14 @@ public record CheckOptions(
 
   CheckOptions asSeparate() {
     return new CheckOptions(
-        notes, request, tls, serverName, warningFails, warnAfter, /* separate= */ true, unused);
+        notes,
+        request,
+        tls,
+        serverName,
+        warningFails,
+        warnAfter,
+        /* separate= */ true,
+        unused,
+        verifiesCertificate);
   }
 }

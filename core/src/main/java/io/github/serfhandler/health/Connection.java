@@ -5,28 +5,19 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
-import java.security.GeneralSecurityException;
-import java.security.cert.X509Certificate;
 import java.util.Objects;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509ExtendedTrustManager;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A connection that sends a request and reads the first kilobytes of the answer, without ever
  * waiting: {@link #proceed} does what is possible now. Confined to the thread of its selector.
- *
- * <p>Like the probes of Kubernetes, it accepts any certificate: a check finds out whether the
- * service works, and believes nothing but the status.
  */
 final class Connection implements Probe.Link {
   /** The longest answer that is kept. */
@@ -39,8 +30,7 @@ final class Connection implements Probe.Link {
 
   private final SocketChannel channel;
   private final ByteBuffer request;
-  private final @Nullable String server;
-  private final String protocol;
+  private final @Nullable CheckTls tlsSettings;
   private final ByteArrayOutputStream answer = new ByteArrayOutputStream(0);
 
   /** What is encrypted and not sent yet. */
@@ -60,13 +50,11 @@ final class Connection implements Probe.Link {
    * Opens a socket.
    *
    * @param request empty for a connection that the server does not notice
-   * @param server the name of the server for TLS; null for a connection without TLS
-   * @param protocol the name of the protocol inside TLS; empty for none
+   * @param tlsSettings null for a connection without TLS
    */
-  Connection(byte[] request, @Nullable String server, String protocol) throws IOException {
+  Connection(byte[] request, @Nullable CheckTls tlsSettings) throws IOException {
     this.request = ByteBuffer.wrap(request);
-    this.server = server;
-    this.protocol = protocol;
+    this.tlsSettings = tlsSettings;
     this.channel = SocketChannel.open();
   }
 
@@ -78,7 +66,7 @@ final class Connection implements Probe.Link {
   @Override
   public void connect(InetSocketAddress address, Selector selector, Object owner)
       throws IOException {
-    tls = server == null ? null : engine(server, address.getPort(), protocol);
+    tls = tlsSettings == null ? null : tlsSettings.engine(address.getPort());
     channel.configureBlocking(false);
     if (request.capacity() == 0) {
       Connections.hide(channel);
@@ -105,10 +93,14 @@ final class Connection implements Probe.Link {
       if (send(request)) {
         receive();
       }
-    } else {
+      return;
+    }
+    try {
       while (!isOver && answer.size() < MAX_BYTES && send(outgoing) && proceed(tls)) {
         // Until it has to wait for the server.
       }
+    } catch (SSLException e) {
+      throw Objects.requireNonNull(tlsSettings).explain(e);
     }
   }
 
@@ -205,64 +197,6 @@ final class Connection implements Probe.Link {
       // Otherwise the selector ends it at its next look. The kernel acknowledges a connection
       // without a request after some time, and then the server notices it.
       int unused = key.selector().selectNow();
-    }
-  }
-
-  private static SSLEngine engine(String host, int port, String protocol) throws IOException {
-    try {
-      SSLEngine engine = Tls.context().createSSLEngine(host, port);
-      engine.setUseClientMode(true);
-      if (!protocol.isEmpty()) {
-        SSLParameters parameters = engine.getSSLParameters();
-        parameters.setApplicationProtocols(new String[] {protocol});
-        engine.setSSLParameters(parameters);
-      }
-      return engine;
-    } catch (GeneralSecurityException e) {
-      throw new IOException("this Java has no TLS", e);
-    }
-  }
-
-  /** The settings of TLS, loaded when the first check needs them. */
-  private static final class Tls {
-    private static @Nullable SSLContext context;
-
-    private Tls() {}
-
-    static synchronized SSLContext context() throws GeneralSecurityException {
-      SSLContext shared = context;
-      if (shared == null) {
-        shared = SSLContext.getInstance("TLS");
-        shared.init(null, new TrustManager[] {new AnyCertificate()}, null);
-        context = shared;
-      }
-      return shared;
-    }
-  }
-
-  /** Accepts every certificate. */
-  private static final class AnyCertificate extends X509ExtendedTrustManager {
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) {}
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) {}
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type) {}
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) {}
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) {}
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type) {}
-
-    @Override
-    public X509Certificate[] getAcceptedIssuers() {
-      return new X509Certificate[0];
     }
   }
 }

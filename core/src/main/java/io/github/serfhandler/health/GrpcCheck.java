@@ -64,7 +64,7 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
 
   @Override
   public Link open(CheckOptions options) throws IOException {
-    return new Connection(request(), tls ? options.serverAt(place) : null, "h2");
+    return new Connection(request(), tls ? options.tlsAt(place, "h2") : null);
   }
 
   @Override

@@ -109,7 +109,7 @@ record HttpCheck(URI uri, CheckOptions.Request details, int redirects) implement
 
   @Override
   public Link open(CheckOptions options) throws IOException {
-    return new Connection(request(), isEncrypted() ? options.serverAt(place()) : null, "");
+    return new Connection(request(), isEncrypted() ? options.tlsAt(place(), "") : null);
   }
 
   @Override

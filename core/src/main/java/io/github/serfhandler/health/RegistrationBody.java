@@ -392,7 +392,10 @@ public final class RegistrationBody {
     String method = text("Method").toUpperCase(Locale.ROOT);
     LocalService.requireText("TLSServerName", text("TLSServerName"), 0);
     JsonObject.Builder unused = JsonObject.builder();
-    if (isSet("TLSSkipVerify")) { // No check verifies a certificate.
+    // Consul's definition files may have a Boolean as a string.
+    boolean verifies =
+        List.of("false", "\"false\"").contains(get("TLSSkipVerify", JsonValue::compact, ""));
+    if (isSet("TLSSkipVerify") && !verifies) { // The default; kept for clients that compare it.
       unused.put("TLSSkipVerify", true);
     }
     return new CheckOptions(
@@ -404,7 +407,8 @@ public final class RegistrationBody {
         /* warningFails= */ false,
         Math.max(0, number("FailuresBeforeWarning")),
         isSet("Separate"),
-        unused.build());
+        unused.build(),
+        verifies);
   }
 
   private String notes() {

@@ -89,6 +89,9 @@ public final class ServiceJson {
     if (!options.serverName().isEmpty()) {
       json.put("TLSServerName", options.serverName());
     }
+    if (options.verifiesCertificate()) {
+      json.put("TLSSkipVerify", false);
+    }
     options.unused().members().forEach(json::put);
     return json.build();
   }

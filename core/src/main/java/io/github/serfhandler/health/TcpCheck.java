@@ -12,7 +12,7 @@ record TcpCheck(InetSocketAddress place) implements Probe {
 
   @Override
   public Link open(CheckOptions options) throws IOException {
-    return new Connection(new byte[0], /* server= */ null, /* protocol= */ "");
+    return new Connection(new byte[0], /* tlsSettings= */ null);
   }
 
   @Override
