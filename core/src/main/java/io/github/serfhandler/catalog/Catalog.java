@@ -25,7 +25,8 @@ public final class Catalog {
    * @param up those on alive nodes that are in service
    * @param down those on alive nodes that are out of service
    * @param excluded those that are out of service whatever the others do, and not in {@code down}:
-   *     they have not worked yet, or are in maintenance
+   *     they are {@linkplain ServiceRegistration#starting excluded from fail-open}, or in
+   *     maintenance
    * @param failed those on failed nodes
    */
   record Instances(
@@ -203,11 +204,17 @@ public final class Catalog {
   /**
    * Returns whether all instances of a service on alive nodes are out of service, and there are
    * several. Then they are shown nevertheless: a shared database that fails, or a wrong check, must
-   * not empty the files. Those that have never worked, and those in maintenance, neither count nor
-   * are shown. Depends on nothing but the members, so that all nodes agree.
+   * not empty the files. Those that their nodes {@linkplain ServiceRegistration#starting exclude},
+   * and those in maintenance, neither count nor are shown. Depends on nothing but the members, so
+   * that all nodes agree.
    */
   public boolean isAllDown(String product, String service) {
     return isAllDown(instances(product, service));
+  }
+
+  /** Returns the instances of a service that are on alive nodes and are not down. */
+  public List<Instance> healthy(String product, String service) {
+    return Collections.unmodifiableList(instances(product, service).up);
   }
 
   private static boolean isAllDown(Instances instances) {

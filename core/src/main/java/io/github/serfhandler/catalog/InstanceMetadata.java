@@ -23,13 +23,15 @@ import java.util.TreeMap;
  *     if only the tags of its node have one
  * @param isWarning whether a check warns, so that it works and needs attention
  * @param listing its IDs and checks; only in the record of its node
+ * @param checks what its checks tell other nodes; only in the record of its node
  */
 public record InstanceMetadata(
     ServiceMetadata labels,
     SortedMap<String, TaggedAddress> taggedAddresses,
     Weights weights,
     boolean isWarning,
-    Listing listing) {
+    Listing listing,
+    CheckProfile checks) {
   /** Nothing beyond place and state. */
   public static final InstanceMetadata NONE = new InstanceMetadata(ServiceMetadata.NONE);
 
@@ -63,6 +65,16 @@ public record InstanceMetadata(
             : Collections.unmodifiableSortedMap(new TreeMap<>(taggedAddresses));
   }
 
+  /** Creates one without a {@link CheckProfile}. */
+  public InstanceMetadata(
+      ServiceMetadata labels,
+      SortedMap<String, TaggedAddress> taggedAddresses,
+      Weights weights,
+      boolean isWarning,
+      Listing listing) {
+    this(labels, taggedAddresses, weights, isWarning, listing, CheckProfile.NONE);
+  }
+
   /** Creates one without a listing. */
   public InstanceMetadata(
       ServiceMetadata labels,
@@ -74,14 +86,21 @@ public record InstanceMetadata(
 
   /** Returns the same with other tags and metadata. */
   public InstanceMetadata with(ServiceMetadata others) {
-    return new InstanceMetadata(others, taggedAddresses, weights, isWarning, listing);
+    return new InstanceMetadata(others, taggedAddresses, weights, isWarning, listing, checks);
   }
 
   /** Returns the same with another listing. */
   public InstanceMetadata with(Listing other) {
     return listing.equals(other)
         ? this
-        : new InstanceMetadata(labels, taggedAddresses, weights, isWarning, other);
+        : new InstanceMetadata(labels, taggedAddresses, weights, isWarning, other, checks);
+  }
+
+  /** Returns the same with another profile of its checks. */
+  public InstanceMetadata with(CheckProfile other) {
+    return other.isEmpty() && checks.isEmpty()
+        ? this
+        : new InstanceMetadata(labels, taggedAddresses, weights, isWarning, listing, other);
   }
 
   /** Creates one with tags and metadata only. */
@@ -91,14 +110,14 @@ public record InstanceMetadata(
 
   /** Returns the same with or without a check that warns. */
   public InstanceMetadata withWarning(boolean warns) {
-    return new InstanceMetadata(labels, taggedAddresses, weights, warns, listing);
+    return new InstanceMetadata(labels, taggedAddresses, weights, warns, listing, checks);
   }
 
   /** Returns the same with other shares of the load. */
   public InstanceMetadata with(Weights others) {
     return weights.equals(others)
         ? this
-        : new InstanceMetadata(labels, taggedAddresses, others, isWarning, listing);
+        : new InstanceMetadata(labels, taggedAddresses, others, isWarning, listing, checks);
   }
 
   /** Returns whether its application has registered its share of the load. */
@@ -107,7 +126,7 @@ public record InstanceMetadata(
     return weights.passing != Weights.NONE.passing || weights.warning != Weights.NONE.warning;
   }
 
-  /** Returns whether there is nothing beyond place, state and listing. */
+  /** Returns whether there is nothing beyond place, state, listing and check profile. */
   public boolean isEmpty() {
     return labels.isEmpty() && taggedAddresses.isEmpty() && !hasWeights() && !isWarning;
   }
@@ -144,6 +163,7 @@ public record InstanceMetadata(
               .build());
     }
     listing.addTo(content);
+    checks.addTo(content);
     return isWarning ? content.put("warning", true).build() : content.build();
   }
 
@@ -170,7 +190,8 @@ public record InstanceMetadata(
             ? Weights.NONE
             : new Weights(passing, number(weights, "warning", MAX_WEIGHT, 0)),
         content.member("warning").equals(Optional.of(JsonValue.of(true))),
-        Listing.of(content));
+        Listing.of(content),
+        CheckProfile.of(content));
   }
 
   private static JsonObject object(JsonObject content, String name) {

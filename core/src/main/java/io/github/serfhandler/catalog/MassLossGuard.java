@@ -68,7 +68,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>What replaces an instance</b> ends its retention, also while it is still {@code down}: an
  * instance at the same address and port; its own node, if that is alive and describes something
- * new; and each new instance beyond the number before the loss, for one of the others.
+ * new; and each new instance beyond the number before the loss, for one of the others. The active
+ * instance of an active/standby service replaces all others.
  *
  * <p><b>The services of this node</b> do not need evidence: see {@link Own}.
  */
@@ -341,6 +342,9 @@ public final class MassLossGuard {
     /** Finds the losses and joins of a service. */
     void check(Service one) {
       List<Loss> found = lost(one);
+      if (!found.isEmpty() && hasActiveInstance(one)) {
+        found.clear();
+      }
       List<Instance> more = withoutMoved(one);
       if (!found.isEmpty()) {
         List<Instance> shown = current.instances(one.product(), one.service());
@@ -373,6 +377,13 @@ public final class MassLossGuard {
           joins.add(new Join(one.product(), one.service(), instance, now));
         }
       }
+    }
+
+    /** Returns whether a service is active/standby, and an instance of it is in rotation. */
+    private boolean hasActiveInstance(Service one) {
+      return current.instances(one.product(), one.service()).stream()
+          .anyMatch(
+              shown -> ServiceMetadata.isActiveStandby(shown.source().metadata().labels().meta()));
     }
 
     /** Returns the new instances, without those that only follow another one of their node. */

@@ -76,6 +76,18 @@ public record Node(
     return services.stream().filter(ServiceRegistration::down).toList();
   }
 
+  /**
+   * Returns whether consumers may probe one of its services over TCP: the service has a port, does
+   * not use UDP, and its check is not {@code off}.
+   */
+  public boolean allowsTcpProbe(ServiceRegistration service) {
+    return service.port() != 0
+        && !service.check().equals(ServiceRegistration.CHECK_OFF)
+        && !service.metadata().checks().isUdp()
+        && !service.metadata().labels().tags().contains("udp")
+        && !tags().getOrDefault("svc", "").contains(":" + service.port() + "/udp");
+  }
+
   /** Returns the same node with other services. */
   public Node with(List<ServiceRegistration> others) {
     return new Node(member, roles, products, others, problems, isRecorded);

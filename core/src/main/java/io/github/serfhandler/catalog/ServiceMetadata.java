@@ -7,6 +7,7 @@ import io.github.serfhandler.json.JsonValue;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -23,6 +24,11 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
 
   /** Maximum length together; each instance repeats them in the answers of the API. */
   public static final int MAX_CHARACTERS = 8 * 1024;
+
+  /** The metadata key that marks an active/standby service. */
+  public static final String ACTIVE_STANDBY = "active_standby";
+
+  private static final List<String> TRUE = List.of("true", "on", "yes", "1");
 
   public ServiceMetadata {
     tags = tags.stream().distinct().toList();
@@ -57,6 +63,12 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
     }
     ServiceMetadata found = new ServiceMetadata(tags, meta);
     return found.isTooLong() ? NONE : found;
+  }
+
+  /** Returns whether metadata mark a service of which only one instance is active at a time. */
+  public static boolean isActiveStandby(Map<String, String> meta) {
+    String value = meta.get(ACTIVE_STANDBY);
+    return value != null && TRUE.contains(value.toLowerCase(Locale.ROOT));
   }
 
   /** Returns whether they have more than {@link #MAX_CHARACTERS}, so that nodes ignore them. */

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  *     or the path of an HTTP request, {@code /health}
  * @param addr its own address; null for the node's
  * @param down whether it is out of service: a check fails, or it is drained
- * @param starting whether it is down and has not worked since it was registered
+ * @param starting whether it is down and excluded from fail-open: it has never been healthy, it has
+ *     failed while another instance was healthy, or its service is active/standby
  * @param metadata what its application has registered beyond that
  * @param reason why it is down or warns, as its own node says; empty if it does not say so
  */
@@ -84,12 +85,22 @@ public record ServiceRegistration(
     return metadata.hasWeights() ? metadata.weights() : new Weights(weight, weight);
   }
 
-  /** Returns the same with what its application has registered; a listing that it has stays. */
+  /**
+   * Returns the same with what its application has registered. An existing listing and check
+   * profile are kept. A UDP service loses the default TCP check of load balancers.
+   */
   public ServiceRegistration with(InstanceMetadata registered) {
     InstanceMetadata next =
         metadata.listing().equals(Listing.NONE) ? registered : registered.with(metadata.listing());
+    next = metadata.checks().isEmpty() ? next : next.with(metadata.checks());
+    String nextCheck = next.checks().isUdp() && check.equals(CHECK_TCP) ? CHECK_OFF : check;
     return new ServiceRegistration(
-        product, service, port, weight, check, addr, down, starting, next, reason);
+        product, service, port, weight, nextCheck, addr, down, starting, next, reason);
+  }
+
+  /** Returns whether it is a standby of an active/standby service, so that being down is normal. */
+  public boolean isStandby() {
+    return down && metadata.checks().isStandby();
   }
 
   /** Returns whether somebody has taken it out of use with Consul's maintenance mode. */
@@ -108,7 +119,7 @@ public record ServiceRegistration(
         product, service, port, weight, check, addr, true, false, metadata, reason);
   }
 
-  /** Returns the same as one that has not worked yet, if it is down. */
+  /** Returns the same as one that is excluded from fail-open, if it is down. */
   ServiceRegistration withStarting() {
     return new ServiceRegistration(
         product, service, port, weight, check, addr, down, down, metadata, reason);

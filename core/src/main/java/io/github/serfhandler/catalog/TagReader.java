@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * P.S.weight}, {@code P.S.check} and {@code P.S.addr} belong to both.
  *
  * <p>{@code down} lists the services that are out of service, as in {@code svc}; {@code P/S} stands
- * for all ports. {@code starting} lists those of them that have not worked yet.
+ * for all ports. {@code starting} lists those of them that are excluded from fail-open.
  *
  * <p>An error costs only the service that it describes, and becomes a {@link TagProblem}.
  */

@@ -1,6 +1,5 @@
 package io.github.serfhandler.files;
 
-import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.TimeSlot;
 import io.github.serfhandler.exec.LastFailure;
@@ -296,7 +295,7 @@ final class GroupCommand {
     boolean isDown =
         snapshot.node(snapshot.self()).stream()
             .flatMap(node -> node.services().stream())
-            .anyMatch(ServiceRegistration::down);
+            .anyMatch(service -> service.down() && !service.isStandby());
     return isDown || filesWillChange.getAsBoolean();
   }
 

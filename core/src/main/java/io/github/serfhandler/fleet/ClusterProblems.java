@@ -29,8 +29,8 @@ import java.util.stream.Collectors;
  * keeps. Confined to one call of {@link #of}.
  *
  * <p>A node that sees no other has this one problem: whatever else it sees follows from that. A
- * drained instance is no problem while others are in service, and the reboot of its node only a
- * note for the first 15 minutes.
+ * drained instance or a standby is no problem while others are in service. The reboot of a drained
+ * node is only a note for the first 15 minutes.
  */
 public final class ClusterProblems {
   /** The text of the problem of a node that is alone although it knows others. */
@@ -87,7 +87,7 @@ public final class ClusterProblems {
           all.of(service.product(), service.service(), node.instance(service)).orElse("");
       reasons.put(node.name(), reason);
       // Where nobody answers, nobody checks: somebody has set the tag.
-      if (!reason.isEmpty() && !DownReasons.isPlanned(reason)) {
+      if (!reason.isEmpty() && !DownReasons.isPlanned(reason) && !service.isStandby()) {
         broken.add(node.name());
       }
     }

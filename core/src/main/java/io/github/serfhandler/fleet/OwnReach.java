@@ -152,11 +152,8 @@ final class OwnReach {
     Node node = snapshot.catalog().node(instance.node()).orElse(null);
     return node != null
         && node.status() == MemberStatus.ALIVE
-        && instance.port() != 0
         && !source.down()
-        && !source.check().equals(ServiceRegistration.CHECK_OFF)
-        && !source.metadata().labels().tags().contains("udp")
-        && !node.tags().getOrDefault("svc", "").contains(":" + instance.port() + "/udp");
+        && node.allowsTcpProbe(source);
   }
 
   /** Takes what load balancers do not reach. A connection finds out since when that is so. */

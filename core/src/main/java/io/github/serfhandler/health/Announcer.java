@@ -1,5 +1,6 @@
 package io.github.serfhandler.health;
 
+import io.github.serfhandler.catalog.CheckProfile;
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.Node;
@@ -59,6 +60,8 @@ final class Announcer {
   private final BooleanSupplier hasPublisher;
   private final LongSupplier nanoTime;
 
+  final FailOpenPolicy failOpen;
+
   /** The last one. */
   private TagPlan plan = new TagPlan(new ServiceTags(Map.of()), OwnTags.NONE, Set.of(), "");
 
@@ -90,6 +93,7 @@ final class Announcer {
     this.tags = tags;
     this.hasPublisher = hasPublisher;
     this.nanoTime = nanoTime;
+    this.failOpen = new FailOpenPolicy(registrations);
   }
 
   /** Returns the states of the services that are at a place, and that the settings do not hide. */
@@ -130,6 +134,38 @@ final class Announcer {
     return drains.of(one).isPresent()
         || one.checks.isAwaited()
         || report.nodeFailure(one.owner()).isPresent();
+  }
+
+  /**
+   * Returns whether a service is a standby: it is active/standby, and only its own check keeps it
+   * out of rotation. A check that cannot run says nothing about the role.
+   */
+  boolean isStandby(Registration one, StateReport report) {
+    return one.service.isActiveStandby()
+        && one.checks.worst() == HealthStatus.CRITICAL
+        && one.checks.states().stream().allMatch(check -> check.problem().isEmpty())
+        && drains.of(one).isEmpty()
+        && report.nodeFailure(one.owner()).isEmpty();
+  }
+
+  /**
+   * Returns the places that are excluded from fail-open while they are down. One excluded service
+   * excludes its whole port, which may be a standby. Workers without a port must all be excluded.
+   */
+  private Set<String> excluded(Map<Registration, TagPlan.State> states) {
+    Map<String, Boolean> places = new HashMap<>();
+    Set<Registration> guests = registrations.guests();
+    states.forEach(
+        (one, state) -> {
+          if (state != TagPlan.State.PENDING && !guests.contains(one)) {
+            places.merge(
+                one.place(),
+                failOpen.isExcluded(one),
+                one.service.port() == 0 ? Boolean::logicalAnd : Boolean::logicalOr);
+          }
+        });
+    places.values().removeIf(isExcluded -> !isExcluded);
+    return places.keySet();
   }
 
   /**
@@ -277,12 +313,15 @@ final class Announcer {
     if (report.nodeFailure(Owner.OPERATOR).isPresent()) {
       out.add(LocalServices.ALL);
     }
+    Set<String> starting = new HashSet<>(tags.own().starting());
+    starting.addAll(excluded(states));
+    OwnTags own = tags.own().withStarting(starting);
     TagPlan next = null;
     if (exchange != null) {
       TagPlan planned =
           TagPlan.of(
               present.with(Node.RECORD, NodeRecords.ANY_HASH),
-              tags.own(),
+              own,
               services,
               out,
               /* hasRecord= */ true,
@@ -298,13 +337,7 @@ final class Announcer {
       ServiceTags found = exchange == null ? present : present.with(Node.RECORD, "");
       next =
           TagPlan.of(
-              found,
-              tags.own(),
-              services,
-              out,
-              /* hasRecord= */ false,
-              hasNewSettings,
-              /* spare= */ 0);
+              found, own, services, out, /* hasRecord= */ false, hasNewSettings, /* spare= */ 0);
     }
     if (!next.problem().isEmpty() && !next.problem().equals(plan.problem())) {
       LOG.log(Level.WARNING, next.problem());
@@ -378,6 +411,7 @@ final class Announcer {
         services.put(one.toString(), recorded(report, one));
       }
     }
+    Set<String> excluded = excluded(states);
     registered.forEach(
         (place, all) -> {
           Registration worst = all.get(0);
@@ -398,8 +432,15 @@ final class Announcer {
                   .map(one -> one.metadata(address))
                   .reduce(Announcer::both)
                   .orElse(InstanceMetadata.NONE);
-          boolean hasNotWorked = found == null || found.starting();
-          boolean isStarting = (exchange.isStarting(place) && hasNotWorked) || isNew;
+          boolean hasNotWorked =
+              found == null || found.starting() || named.own().starting().contains(worst.place());
+          boolean isDrainedAndHealthy =
+              drains.of(worst).isPresent()
+                  && worst.checks.worst().compareTo(HealthStatus.WARNING) <= 0;
+          boolean isStarting =
+              (exchange.isStarting(place) && hasNotWorked && !isDrainedAndHealthy)
+                  || isNew
+                  || excluded.contains(worst.place());
           List<Registration> listed =
               all.stream().filter(one -> !guests.contains(one) && !isShadowed.test(one)).toList();
           Owner owner = listed.contains(worst) ? worst.owner() : Owner.OPERATOR;
@@ -410,9 +451,17 @@ final class Announcer {
                       .map(one -> entry(report, one, /* hasLabels= */ listed.size() > 1))
                       .toList(),
                   isDown && drains.isInMaintenance(worst.inCatalog(), owner));
+          CheckProfile profile =
+              CheckProfiles.of(
+                  listed.stream().map(one -> one.service).toList(),
+                  isDown && listed.contains(worst) && isStandby(worst, report));
           RecordedService service =
               recorded(
-                  report.state(worst), isDown, isStarting, found != null, metadata.with(listing));
+                  report.state(worst),
+                  isDown,
+                  isStarting,
+                  found != null,
+                  metadata.with(listing).with(profile));
           services.put(
               place, worst.isWithoutToken() ? service.of("user " + worst.owner().user()) : service);
         });
@@ -487,7 +536,7 @@ final class Announcer {
             ? State.WARNS
             : !isDown
                 ? State.WORKS
-                : known.drained() ? State.DRAINED : isStarting ? State.STARTING : State.FAILS,
+                : isStarting ? State.STARTING : known.drained() ? State.DRAINED : State.FAILS,
         isInTags,
         SafeText.shorten(reason, RecordedService.MAX_REASON),
         reason.isEmpty() ? 0 : known.since().getEpochSecond(),

@@ -89,7 +89,7 @@ final class CheckStates {
         new ServiceChecks(
             same == null ? since(service.id(), HealthStatus.PASSING) : same.added,
             old == null ? null : old.checks,
-            /* isDamped= */ service.configured());
+            /* isDamped= */ service.configured() && !service.isActiveStandby());
     boolean works = same != null && same.worst().compareTo(HealthStatus.WARNING) <= 0;
     List<String> ids = service.checks().stream().map(CheckSpec::id).toList();
     for (CheckSpec spec : service.checks()) {
@@ -369,6 +369,7 @@ final class CheckStates {
     boolean fails = check.spec.options().warningFails() && found.status() == HealthStatus.WARNING;
     CheckResult result =
         fails ? new CheckResult(HealthStatus.CRITICAL, found.output(), found.problem()) : found;
+    WarningNotice.logOnce(service.resolved(), check, result, LOG);
     HealthStatus before = service.checks.worst();
     if (!service.checks.record(check, result, clock.instant(), nanoTime.getAsLong())) {
       return false;

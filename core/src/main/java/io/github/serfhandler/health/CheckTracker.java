@@ -71,7 +71,16 @@ final class CheckTracker {
   /** The last problem in the log: one that comes and goes is logged once. */
   String loggedProblem = "";
 
+  /** Whether {@link WarningNotice} has logged its notice. */
+  boolean hasLoggedWarning;
+
   private long changed;
+
+  /** When the last result arrived; before the first one, when the check was created. */
+  private long resultAt;
+
+  /** The time between the last two results, in nanoseconds. */
+  private long resultGap;
 
   /** Whether its status counts only until the end of its next run. */
   private boolean isDoubted;
@@ -86,6 +95,7 @@ final class CheckTracker {
     this.status = status;
     this.since = time;
     this.changed = now;
+    this.resultAt = now;
     this.phase =
         !spec.runs() || status.compareTo(HealthStatus.WARNING) <= 0
             ? Phase.SETTLED
@@ -191,6 +201,18 @@ final class CheckTracker {
         : WorkerThread.NEVER;
   }
 
+  /**
+   * Returns how much later the same check on another node may detect the same failure, in
+   * nanoseconds: two intervals. The observed interval applies if runs take longer than the
+   * configured one, and for a TTL check, which detects any failure within its TTL.
+   */
+  long detectionSpread() {
+    long period = spec.period().toNanos();
+    return isReport()
+        ? Math.max(2 * MIN_PAUSE.toNanos(), Math.min(period, 2 * resultGap))
+        : 2 * Math.max(period, resultGap);
+  }
+
   HealthStatus status() {
     return hasNeverRun() ? HealthStatus.CRITICAL : status;
   }
@@ -207,6 +229,8 @@ final class CheckTracker {
 
   /** Takes a result. */
   void record(CheckResult result, Instant time, long now) {
+    resultGap = now - resultAt;
+    resultAt = now;
     boolean wasDoubted = isDoubted;
     isDoubted = false;
     problem = result.problem();

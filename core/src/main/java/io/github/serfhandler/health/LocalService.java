@@ -188,6 +188,11 @@ public record LocalService(
     }
   }
 
+  /** Returns whether its check passes on the active instance only, and fails on each standby. */
+  public boolean isActiveStandby() {
+    return ServiceMetadata.isActiveStandby(meta);
+  }
+
   boolean hasCheck(String checkId) {
     return checks.stream().anyMatch(check -> check.id().equals(checkId));
   }

@@ -70,6 +70,8 @@ public final class LocalServices {
   @GuardedBy("this")
   private final Announcer announcer;
 
+  private final FailOpenPolicy failOpen;
+
   /** Where changes are kept; null before {@link #open}. */
   @GuardedBy("this")
   private @Nullable Path directory;
@@ -98,6 +100,7 @@ public final class LocalServices {
     this.announcer =
         new Announcer(
             registrations, drains, tags, () -> publisher != null && olderNodesIn() == 0, nanoTime);
+    this.failOpen = announcer.failOpen;
     this.registrar = new Registrar(this, registrations, drains, tags, announcer);
     this.drainer = new Drainer(this, registrations, drains, tags, announcer);
   }
@@ -309,10 +312,16 @@ public final class LocalServices {
         boolean unused = registrar.remove(one.id());
       }
     }
+    isChanged |= failOpen.update(nanoTime.getAsLong());
     if (isChanged) {
       changed();
     }
     return due;
+  }
+
+  /** See {@link FailOpenPolicy#see}; returns whether {@link #start} has to be called. */
+  boolean see(String self, Catalog catalog) {
+    return failOpen.see(self, catalog);
   }
 
   /**
@@ -337,7 +346,7 @@ public final class LocalServices {
 
   /** Returns the nanoseconds until {@link #start} has to be called again. */
   synchronized long remaining() {
-    return registrations.checks.remaining();
+    return Math.min(registrations.checks.remaining(), failOpen.remaining(nanoTime.getAsLong()));
   }
 
   /**
@@ -495,8 +504,10 @@ public final class LocalServices {
 
   /** See {@link ServiceProof#result}. */
   synchronized ServiceProof.Result since(long time, Set<String> except) {
+    StateReport report = report();
     for (Registration one : registrations.checked()) {
-      if (drains.of(one).isPresent()) {
+      boolean hasFailedOver = announcer.isStandby(one, report) && failOpen.hasHealthyPeer(one);
+      if (drains.of(one).isPresent() || hasFailedOver) {
         continue;
       }
       ServiceProof.Result result = registrations.checks.since(time, one, except);

@@ -19,7 +19,7 @@ import java.util.Set;
  * @param products the last value of the tag {@code products} that was not empty
  * @param added its entries of that tag
  * @param down its entries of the tag {@code down}
- * @param starting those of its services that have not worked since they were registered
+ * @param starting those of its services that are excluded from fail-open
  */
 record OwnTags(
     Set<String> services,
@@ -76,7 +76,7 @@ record OwnTags(
     return new OwnTags(all, products, added, down, starting);
   }
 
-  /** Returns the same with other services that have not worked yet. */
+  /** Returns the same with other services that are excluded from fail-open. */
   OwnTags withStarting(Set<String> entries) {
     return new OwnTags(services, products, added, down, entries);
   }

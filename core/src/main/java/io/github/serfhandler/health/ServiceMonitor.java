@@ -1,5 +1,6 @@
 package io.github.serfhandler.health;
 
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfClient;
@@ -133,11 +134,15 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
     agentAnswers = false;
+    boolean unused = services.see("", Catalog.EMPTY); // The states of other nodes become stale.
   }
 
   @Override
   public void read(Snapshot snapshot) {
     agentAnswers = true;
+    if (services.see(snapshot.self(), snapshot.catalog())) {
+      runner.wakeup();
+    }
     Optional<Node> self = snapshot.node(snapshot.self());
     address = self.map(Node::addr).orElse(address);
     Map<String, String> tags = self.map(Node::tags).orElse(Map.of());

@@ -6,7 +6,7 @@ import java.util.Set;
 /**
  * Whether the services of this node work since a change, for example of their configuration: each
  * check has to pass once more, and may not fail afterwards. What did not work before the change,
- * and what is drained, does not count. Thread-safe.
+ * what is drained, and a standby beside a healthy active instance do not count. Thread-safe.
  */
 public final class ServiceProof {
   private final LocalServices services;

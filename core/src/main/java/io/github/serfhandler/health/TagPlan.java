@@ -24,8 +24,9 @@ import java.util.stream.Collectors;
  * <p>A service enters the tag {@code svc} after its first result and stays while it is registered;
  * while it is out of use it is also in {@link ServiceTags#DOWN down}. Entries of others stay as
  * they are, except that a service that works is not {@link ServiceTags#DOWN down}. If all instances
- * are down, nodes use them nevertheless, but not those that have never worked: until then a service
- * is also in {@link ServiceTags#STARTING}, if there is space.
+ * are down, nodes use them nevertheless, but not those that have never worked or that {@link
+ * FailOpenPolicy} excludes. Until such a service is in rotation, it is also in {@link
+ * ServiceTags#STARTING}, if there is space.
  *
  * <p>The plan fits into Serf's 512 bytes if the present tags do. Where space is short, it is given
  * in this order: to say that an announced service is down; to services that are announced already;

@@ -42,7 +42,7 @@ public record RecordedService(
     /** In use, though a check warns. */
     WARNS,
     FAILS,
-    /** Out of use, and it has not worked since it was registered. */
+    /** Out of rotation, and excluded from fail-open. */
     STARTING,
     DRAINED;
 

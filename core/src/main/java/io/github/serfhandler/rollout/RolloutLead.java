@@ -362,9 +362,10 @@ public final class RolloutLead {
     return members.values();
   }
 
+  /** A standby counts as available: it can take over, and the active instance must not wait. */
   private static List<String> services(Node node, boolean down) {
     return node.services().stream()
-        .filter(service -> service.down() == down)
+        .filter(service -> (service.down() && !service.isStandby()) == down)
         .map(service -> service.product() + "/" + service.service())
         .toList();
   }

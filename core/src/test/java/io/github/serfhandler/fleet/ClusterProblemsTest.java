@@ -6,6 +6,9 @@ import static io.github.serfhandler.client.MemberStatus.FAILED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.CheckProfile;
+import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
@@ -296,6 +299,25 @@ class ClusterProblemsTest {
         .startsWith("critical ")
         .contains("; 2 of 2 still get requests, as no other is left;")
         .endsWith("see each step: serf-handler why shop/web");
+  }
+
+  @Test
+  void aStandbyIsNormalOnlyWhileAnInstanceIsActive() {
+    String[] down = {"svc=shop/db:1", "down=shop/db:1", "starting=shop/db:1"};
+    InstanceMetadata standby = InstanceMetadata.NONE.with(new CheckProfile(false, 3, true));
+    Catalog pair = Catalog.of(List.of(node(1, ALIVE, down), node(2, ALIVE, "svc=shop/db:1")));
+    reasons = Map.of("web1", Map.of("shop/db:1", "check failed at noon: not the leader"));
+    assertThat(problems(pair)).singleElement().asString().startsWith("warning web1: shop/db");
+
+    Node web1 = pair.nodes().get(0).with(one -> one.with(standby));
+    assertThat(problems(pair.with(List.of(web1)))).isEmpty();
+
+    Catalog none = Catalog.of(List.of(node(1, ALIVE, down), node(2, ALIVE, down)));
+    assertThat(problems(none.with(List.of(web1))))
+        .singleElement()
+        .asString()
+        .startsWith("critical web1, web2: no instance of shop/db")
+        .contains("0 of 2 in use");
   }
 
   @Test

@@ -5,6 +5,8 @@ import static io.github.serfhandler.rollout.SimulatedRollout.OLD;
 import static io.github.serfhandler.rollout.SimulatedRollout.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.catalog.CheckProfile;
+import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Publisher;
 import io.github.serfhandler.config.Replica;
@@ -269,6 +271,27 @@ class RolloutQueueTest {
     Follower web1 = new Follower("web1");
     web1.finds("new");
     runFor(400);
+    assertThat(web1.results).containsExactly("published 13");
+  }
+
+  @Test
+  void standbysRestartOneByOneAndDoNotBlockTheActiveInstance() throws Exception {
+    InstanceMetadata profile = InstanceMetadata.NONE.with(new CheckProfile(false, 0, true));
+    Follower web1 = new Follower("web1");
+    web1.host.records =
+        catalog ->
+            catalog.with(
+                catalog.nodes().stream()
+                    .skip(1)
+                    .map(
+                        node -> {
+                          String all = node.tags().getOrDefault("svc", "");
+                          return node.withServicesOf(Map.of("svc", all, "down", all))
+                              .with(service -> service.with(profile));
+                        })
+                    .toList());
+    web1.finds("new");
+    runFor(300);
     assertThat(web1.results).containsExactly("published 13");
   }
 

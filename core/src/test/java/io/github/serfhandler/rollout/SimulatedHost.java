@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -49,6 +50,9 @@ final class SimulatedHost implements RolloutLead.Host {
   /** Whether the Serf agent of this node knows no other: it has just restarted. */
   boolean isAlone;
 
+  /** Adds what the records of the nodes say to the catalog. */
+  UnaryOperator<Catalog> records = UnaryOperator.identity();
+
   SimulatedHost(String name, SimulatedRollout fleet) {
     this.name = name;
     this.fleet = fleet;
@@ -65,6 +69,11 @@ final class SimulatedHost implements RolloutLead.Host {
       throw new SerfConnectionException("cannot reach the Serf agent", true, null);
     }
     return known().map(SimulatedHost::member).toList();
+  }
+
+  @Override
+  public Catalog catalog() {
+    return records.apply(Catalog.of(members()));
   }
 
   private Stream<SimulatedNode> known() {

@@ -38,6 +38,7 @@ import java.util.Optional;
  *   <tr><td>all nodes use the service again <td>0
  *   <tr><td>it works, but is not in use: Serf is away, the whole node is drained, it failed often,
  *     a node does not follow <td>0 and a warning
+ *   <tr><td>it is a standby of an active/standby service <td>0 and a note
  *   <tr><td>its checks have no result since its start <td>0 and a warning
  *   <tr><td>no {@code agent} runs that could announce it <td>0 and a warning, after five seconds
  *   <tr><td>the application has ended, which systemd reports itself <td>0 at once

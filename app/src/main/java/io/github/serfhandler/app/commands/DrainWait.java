@@ -92,6 +92,9 @@ final class DrainWait {
   /** The products of the services that it waits for. */
   private final Set<String> products = new HashSet<>();
 
+  /** The services that the last query left out because they are standbys. */
+  private final Set<String> standbys = new TreeSet<>();
+
   DrainWait(
       Invocation invocation,
       SerfClient client,
@@ -167,6 +170,9 @@ final class DrainWait {
       try {
         open = ask(awaited, hasAgent);
         if (open.isEmpty()) {
+          standbys.forEach(
+              one ->
+                  invocation.note(one + " is a standby; it enters rotation when its check passes"));
           return ExitStatus.DONE;
         }
       } catch (SerfException e) {
@@ -204,12 +210,41 @@ final class DrainWait {
     for (OwnService service : OwnService.all(agent)) {
       for (OwnService.Failure check : service.failures()) {
         if (awaited.stream().anyMatch(service::is)
-            && !check.since().isBefore(start.truncatedTo(ChronoUnit.SECONDS))) {
+            && standbys.stream().noneMatch(service::is)
+            && isRecent(check)) {
           return SafeText.escape(service.place()) + " does not work: " + check.output();
         }
       }
     }
     return "";
+  }
+
+  private boolean isRecent(OwnService.Failure check) {
+    return !check.since().isBefore(start.truncatedTo(ChronoUnit.SECONDS));
+  }
+
+  /**
+   * Finds the standbys of this node, which will not enter rotation however long the command waits.
+   * A result from before the command applies only after some seconds, because the instance may have
+   * been restarted as the active one.
+   */
+  private void findStandbys(Optional<Node> own, List<String> awaited) {
+    standbys.clear();
+    for (ServiceRegistration one : own.map(Node::services).orElse(List.of())) {
+      String place = one.toString();
+      if (one.isStandby()
+          && awaited.stream()
+              .anyMatch(
+                  entry -> entry.equals(LocalServices.ALL) || ServiceTags.isMeant(place, entry))
+          && (isStartOverdue()
+              || isOverdue()
+              || OwnService.all(agent).stream()
+                  .filter(service -> service.is(place))
+                  .flatMap(service -> service.failures().stream())
+                  .anyMatch(this::isRecent))) {
+        standbys.add(place);
+      }
+    }
   }
 
   /** Returns why an instance serves none of its users; empty if each may serve one. */
@@ -273,6 +308,9 @@ final class DrainWait {
     Optional<Node> own =
         Wiring.records(invocation.settings()).apply(Catalog.of(client.members())).node(self);
     List<ServiceRegistration> untagged = untagged(own, tags);
+    if (inUse) {
+      findStandbys(own, awaited);
+    }
     for (String entry : awaited) {
       List<ServiceRegistration> found =
           new ArrayList<>(isAll ? tags.node().services() : tags.services(entry));
@@ -285,7 +323,9 @@ final class DrainWait {
         String reason = OwnService.reason(agent, entry);
         open.put(self, entry + " is not announced yet" + (reason.isEmpty() ? "" : ": " + reason));
         return open;
-      } else if (inUse && found.stream().anyMatch(ServiceRegistration::down)) {
+      }
+      found.removeIf(one -> standbys.contains(one.toString()));
+      if (inUse && found.stream().anyMatch(ServiceRegistration::down)) {
         // Others use it nevertheless if all instances are out of service.
         open.put(self, entry + " is still out of service");
         return open;
@@ -301,7 +341,8 @@ final class DrainWait {
             .map(node -> services.stream().map(node::instance).toList())
             .orElse(List.of());
     List<String> names = new ArrayList<>();
-    for (ServiceRegistration one : isAll ? List.<ServiceRegistration>of() : services) {
+    boolean namesNone = isAll && standbys.isEmpty(); // A query without names means all services.
+    for (ServiceRegistration one : namesNone ? List.<ServiceRegistration>of() : services) {
       if (String.join("...", names).length() < MAX_NAMES_LENGTH) {
         names.add(one.toString());
       }

@@ -233,10 +233,15 @@ final class WhyCommand {
   }
 
   /** Connects to the first instances, as their clients do, and returns why that fails. */
-  private static Map<Instance, String> refusals(List<Instance> instances) {
+  private Map<Instance, String> refusals(List<Instance> instances) {
     Map<Instance, InetSocketAddress> places = new HashMap<>();
     instances.stream()
-        .filter(one -> one.port() != 0)
+        .filter(
+            one ->
+                snapshot
+                    .node(one.node())
+                    .filter(node -> node.allowsTcpProbe(one.source()))
+                    .isPresent())
         .limit(MAX_CONNECTIONS)
         .forEach(one -> places.put(one, new InetSocketAddress(one.addr(), one.port())));
     return Connections.failures(places, CONNECTING);

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.commands;
 
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.RetainedInstance;
@@ -168,7 +169,19 @@ record WhyInstance(String name, List<Step> steps) {
             .reasons
             .of(service.product(), service.service(), instance)
             .orElse("it is in the tag down of its node, where no serf-handler says why");
-    boolean isUsed = InUse.staysInUse(service, known.snapshot.catalog());
+    Catalog catalog = known.snapshot.catalog();
+    boolean hasHealthy = !catalog.healthy(service.product(), service.service()).isEmpty();
+    if (service.isStandby() && hasHealthy) {
+      return condition(
+          Result.FAIL, "service", "it is a standby, and another instance is active; " + reason, "");
+    } else if (service.isStandby()) {
+      reason += "; no instance is active, and an active/standby service does not fail open";
+    } else if (service.starting()
+        && !hasHealthy
+        && known.snapshot.withFailed().instances(service.product(), service.service()).size() > 1) {
+      reason += "; it is excluded from fail-open, as it has never been healthy or has failed alone";
+    }
+    boolean isUsed = InUse.staysInUse(service, catalog);
     return condition(
         isUsed ? Result.WARN : Result.FAIL,
         "service",

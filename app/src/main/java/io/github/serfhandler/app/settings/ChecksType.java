@@ -38,6 +38,9 @@ final class ChecksType extends MappingType<CheckSpec> {
         Field.in(ALL, "header", new ServicesType.Metadata());
     static final Field<String> BODY = Field.in(ALL, "body", ValueTypes.text("TEXT"));
     static final Field<Boolean> TLS = Field.in(ALL, "tls", ValueTypes.onOff());
+    static final Field<Boolean> TLS_VERIFY = Field.in(ALL, "tls_verify", ValueTypes.onOff());
+    static final Field<String> TLS_SERVER_NAME =
+        Field.in(ALL, "tls_server_name", ValueTypes.text("NAME"));
 
     private static Map<CheckKind, Field<String>> probing() {
       Map<CheckKind, Field<String>> fields = new TreeMap<>();
@@ -98,6 +101,13 @@ final class ChecksType extends MappingType<CheckSpec> {
     if (kind != CheckKind.GRPC && fields.get(CheckFields.TLS).isPresent()) {
       throw fields.invalid(CheckFields.TLS, "only a grpc check has it; write https:// for http");
     }
+    // An http check can be redirected to HTTPS.
+    boolean hasTls = kind == CheckKind.HTTP || fields.get(CheckFields.TLS).orElse(false);
+    for (Field<?> field : List.of(CheckFields.TLS_VERIFY, CheckFields.TLS_SERVER_NAME)) {
+      if (!hasTls && fields.get(field).isPresent()) {
+        throw fields.invalid(field, "applies only to an http check, or a grpc check with tls: on");
+      }
+    }
     Map<String, List<String>> header = new TreeMap<>();
     fields
         .get(CheckFields.HEADER)
@@ -110,10 +120,11 @@ final class ChecksType extends MappingType<CheckSpec> {
             header,
             fields.get(CheckFields.BODY).orElse("")),
         fields.get(CheckFields.TLS).orElse(false),
-        "",
+        fields.get(CheckFields.TLS_SERVER_NAME).orElse(""),
         fields.get(CheckFields.WARNING_FAILS).orElse(false),
         0,
         /* separate= */ false,
-        JsonObject.EMPTY);
+        JsonObject.EMPTY,
+        fields.get(CheckFields.TLS_VERIFY).orElse(false));
   }
 }

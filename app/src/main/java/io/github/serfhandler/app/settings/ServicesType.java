@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.settings;
 
 import io.github.serfhandler.app.settings.Fields.Field;
+import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.health.CheckSpec;
 import io.github.serfhandler.health.LocalService;
@@ -29,6 +30,8 @@ final class ServicesType extends MappingType<LocalService> {
     static final Field<Map<String, String>> META = Field.in(ALL, "meta", new Metadata());
     static final Field<List<CheckSpec>> CHECKS =
         Field.in(ALL, "checks", new ListType<>(new ChecksType()));
+    static final Field<Boolean> ACTIVE_STANDBY =
+        Field.in(ALL, "active_standby", ValueTypes.onOff());
   }
 
   ServicesType() {
@@ -70,13 +73,17 @@ final class ServicesType extends MappingType<LocalService> {
   LocalService of(Fields fields) {
     String name = fields.require(ServiceFields.NAME, "name: web");
     int slash = name.indexOf('/');
+    Map<String, String> meta = new TreeMap<>(fields.get(ServiceFields.META).orElse(Map.of()));
+    fields
+        .get(ServiceFields.ACTIVE_STANDBY)
+        .ifPresent(isOn -> meta.put(ServiceMetadata.ACTIVE_STANDBY, isOn.toString()));
     return LocalService.configured(
         name.substring(0, Math.max(0, slash)),
         name.substring(slash + 1),
         fields.get(ServiceFields.PORT).orElse(0),
         fields.get(ServiceFields.ADDRESS).orElse(null),
         fields.get(ServiceFields.TAGS).orElse(List.of()),
-        fields.get(ServiceFields.META).orElse(Map.of()),
+        meta,
         fields.get(ServiceFields.CHECKS).orElse(List.of()));
   }
 

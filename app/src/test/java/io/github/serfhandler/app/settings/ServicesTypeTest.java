@@ -116,6 +116,47 @@ class ServicesTypeTest {
         .hasMessageContaining("body: only an http check has it");
   }
 
+  @Test
+  void readsTheOptionsForCertificates() throws IOException {
+    List<CheckSpec> checks =
+        load("""
+                services:
+                  - name: web
+                    checks:
+                      - {http: "https://127.0.0.1/", tls_verify: on, tls_server_name: web.example}
+                      - {grpc: "web:1", tls: on, tls_verify: on}
+                      - {http: "https://web/"}
+                """)
+            .get(0)
+            .checks();
+    assertThat(checks)
+        .extracting(one -> one.options().verifiesCertificate())
+        .containsExactly(true, true, false);
+    assertThat(checks.get(0).options().serverName()).isEqualTo("web.example");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"tcp: 'a:1', tls_verify: on", "grpc: 'a:1', tls_server_name: a"})
+  void rejectsOptionsForCertificatesWithoutTls(String check) {
+    assertThatThrownBy(() -> load("services: {name: web, checks: {" + check + "}}"))
+        .hasMessageContaining("applies only to an http check, or a grpc check with tls: on");
+  }
+
+  @Test
+  void marksActiveStandbyServices() throws IOException {
+    assertThat(
+            load(
+                """
+                services:
+                  - {name: a, active_standby: on}
+                  - {name: b, meta: {active_standby: "True"}}
+                  - {name: c, meta: {active_standby: "true"}, active_standby: off}
+                  - {name: d}
+                """))
+        .extracting(LocalService::isActiveStandby)
+        .containsExactly(true, true, false, false);
+  }
+
   private List<LocalService> fromDir(Map<String, String> files) throws IOException {
     Path dir = Files.createDirectories(folder.resolve("consul.d"));
     for (Map.Entry<String, String> file : files.entrySet()) {

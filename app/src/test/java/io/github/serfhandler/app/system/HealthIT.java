@@ -13,6 +13,8 @@ import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
 import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -251,6 +253,57 @@ class HealthIT {
     second.awaitStatus(first, "failed");
     awaitTags("replica", rule, "a1");
     awaitTags("primary", "eu", "a2");
+  }
+
+  @Test
+  void aStandbyAndAUdpServiceAreNoProblem() throws Exception {
+    Waiting.until(
+        "the API",
+        () ->
+            put(
+                otherApi,
+                "service/register",
+                """
+                {"Name": "db", "Port": %d, "Meta": {"active_standby": "true"},
+                 "Check": {"TTL": "1h", "Status": "passing"}}
+                """
+                    .formatted(port)));
+    try (DatagramSocket collector = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
+      PackagedProgram unused =
+          agent(
+              """
+              services:
+                - name: db
+                  port: 5432
+                  active_standby: on
+                  checks: [{run: [sh, -c, "exit 2"], interval: 1s, timeout: 60s}]
+                - {name: stats, port: %1$d, checks: [{udp: "127.0.0.1:%1$d", timeout: 100ms}]}
+              api.socket: %2$s
+              """
+                  .formatted(collector.getLocalPort(), temp.resolve("api.sock")));
+      other.awaitNodes("shop", "stats", "a1");
+      String rpc = "--rpc-addr=" + second.rpcAddr();
+      Waiting.until(
+          "the verdicts",
+          () -> {
+            assertThat(Run.of("why", "shop/db", "a1", rpc, other.option()).out())
+                .contains("it is a standby, and another instance is active");
+            assertThat(Run.of("why", "shop/stats", rpc, other.option()).out())
+                .contains("on a1 is used")
+                .doesNotContain("cannot connect");
+            assertThat(Run.of("status", rpc, other.option()).out()).contains("all is well");
+          });
+
+      assertThat(run("drain").status()).isZero();
+      other.awaitNodes("shop", "stats");
+      Run back = run("undrain", "--wait", Waiting.PATIENT);
+      assertThat(back.status()).as(back.toString()).isZero();
+      assertThat(back.err()).contains("shop/db:5432 is a standby").doesNotContain("not all nodes");
+
+      put(otherApi, "check/fail/service:db", "");
+      other.awaitNodes("shop", "db");
+      assertThat(JsonValue.parse(get("/v1/health/service/db?passing")).asArray()).isEmpty();
+    }
   }
 
   private void awaitTags(String tag, String second, String node) {
