@@ -90,7 +90,7 @@ class CheckTlsIT {
     LocalService restored = RegistrationFile.read(JsonValue.parse(saved).asObject()).service();
     CompletableFuture<CheckResult> result = new CompletableFuture<>();
     try (CheckRunner runner = new CheckRunner()) {
-      runner.start(restored.checks().get(0), null, result::complete);
+      runner.start(restored.checks().get(0), Owner.ANYBODY, null, result::complete);
       while (!result.isDone()) {
         runner.work(WorkerThread.NEVER);
       }
