@@ -6,11 +6,11 @@ import io.github.serfhandler.api.Datacenter.ServiceEntry;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.catalog.Listing;
-import io.github.serfhandler.catalog.Listing.Check;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.SharedInstance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.health.DownReasons;
@@ -218,11 +218,6 @@ final class CatalogData {
       for (Listing.Entry one : listed) {
         ServiceRegistration own =
             hasLabels ? source.with(source.metadata().with(one.labels())) : source;
-        // Workers without a port are one instance, which is in use while one of them works.
-        boolean failsAlone =
-            listed.size() > 1
-                && !source.down()
-                && one.checks().stream().anyMatch(Check::isCritical);
         boolean hasName = !one.name().isEmpty() && NameRules.legalFor(one.name()).equals(name);
         entries.add(
             new ServiceEntry(
@@ -232,7 +227,7 @@ final class CatalogData {
                 own,
                 withUniqueId(one, instance),
                 weights,
-                passes && !failsAlone,
+                passes && !SharedInstance.isExcluded(source, one),
                 note));
       }
     }

@@ -370,7 +370,8 @@ public final class RegistrationApi implements AutoCloseable {
 
   private void maintainService(ServerRequest request) {
     boolean enabled = isEnabled(request);
-    drain(find(id(request, "service")).service().toString(), enabled, request);
+    String id = find(id(request, "service")).service().id();
+    services.drainer().maintain(id, enabled, request.parameter("reason").orElse(""), by(request));
   }
 
   private void maintainNode(ServerRequest request) {

@@ -6,6 +6,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.SharedInstance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import java.net.Inet4Address;
@@ -284,7 +285,7 @@ final class DnsZone {
       Name target = instance.port() == 0 && hasPorts ? null : target(snapshot, instance);
       entries.add(
           new ServiceNames.Entry(
-              metadata.labels().tags(),
+              SharedInstance.tags(instance.source()),
               addresses.computeIfAbsent(
                   instance.addr(), addr -> new Data(address(domain, ttl, addr), service)),
               target == null

@@ -108,6 +108,20 @@ final class Announcer {
     return states;
   }
 
+  private Map<String, SharedAddress> addresses(Map<Registration, TagPlan.State> states) {
+    return SharedAddress.byPlace(states, registrations.guests(), drains::isInMaintenance);
+  }
+
+  /** Returns the registrations whose tags a shared address does not have in its present state. */
+  Set<Registration> undescribed() {
+    Set<Registration> found = new HashSet<>();
+    for (SharedAddress address : addresses(states(report())).values()) {
+      found.addAll(address.all());
+      address.described().forEach(found::remove);
+    }
+    return found;
+  }
+
   /** Returns what other nodes are told of a service; pending leaves them with what they know. */
   private TagPlan.State stateOf(
       Registration one, StateReport report, Predicate<Registration> isShadowed) {
@@ -192,7 +206,10 @@ final class Announcer {
     if (!hasFailed || last.hasFailure(one.id())) { // Else the file may be old, as on a full disk.
       registrations.checks.restore(one, last, /* isAnnounced= */ found != null);
     }
-    if (found != null) {
+    if (found != null && registrations.sharesAddress(one)) {
+      // The state of a shared address does not say which of its IDs is healthy.
+      one.earlierState = hasFailed ? TagPlan.State.FAILED : TagPlan.State.WORKS;
+    } else if (found != null) {
       registrations.checks.adopt(
           one,
           hasFailed
@@ -302,13 +319,20 @@ final class Announcer {
     StateReport report = report();
     Map<Registration, TagPlan.State> states = states(report);
     List<TagPlan.Candidate> services = new ArrayList<>();
+    Map<String, SharedAddress> addresses = addresses(states);
     states.forEach(
-        (one, state) ->
-            services.add(
-                new TagPlan.Candidate(
-                    one.resolved(),
-                    announcedIn(one) > 0 ? TagPlan.State.PENDING : state,
-                    !one.isWithoutToken())));
+        (one, own) -> {
+          SharedAddress address = addresses.get(one.place());
+          TagPlan.State state =
+              address != null && address.isShared() && address.all().contains(one)
+                  ? address.state()
+                  : own;
+          services.add(
+              new TagPlan.Candidate(
+                  one.resolved(),
+                  announcedIn(one) > 0 ? TagPlan.State.PENDING : state,
+                  !one.isWithoutToken()));
+        });
     Set<String> out = new HashSet<>(drains.now().of(Owner.OPERATOR).entries());
     if (report.nodeFailure(Owner.OPERATOR).isPresent()) {
       out.add(LocalServices.ALL);
@@ -414,20 +438,15 @@ final class Announcer {
     Set<String> excluded = excluded(states);
     registered.forEach(
         (place, all) -> {
-          Registration worst = all.get(0);
-          for (Registration other : all) {
-            // Of workers without a port, one that works is enough.
-            boolean counts =
-                worst.service.port() == 0 ? !isDown(states, other) : isDown(states, other);
-            worst = counts ? other : worst;
-          }
+          SharedAddress shared = SharedAddress.of(all, states, drains::isInMaintenance);
+          Registration worst = shared.representative();
           ServiceRegistration found = inTags.get(worst.place());
-          boolean isPending = states.get(worst) == TagPlan.State.PENDING;
+          boolean isPending = shared.state() == TagPlan.State.PENDING;
           boolean isNew = worst.checks.isUnreported() || (isPending && worst.followsEnded);
           boolean isDown =
-              isPending ? isNew || (found != null && found.down()) : isDown(states, worst);
+              isPending ? isNew || (found != null && found.down()) : shared.state().isDown();
           InstanceMetadata metadata =
-              all.stream()
+              shared.described().stream()
                   .filter(one -> !guests.contains(one) && registrations.mayDescribe(one))
                   .map(one -> one.metadata(address))
                   .reduce(Announcer::both)
@@ -443,14 +462,12 @@ final class Announcer {
                   || excluded.contains(worst.place());
           List<Registration> listed =
               all.stream().filter(one -> !guests.contains(one) && !isShadowed.test(one)).toList();
-          Owner owner = listed.contains(worst) ? worst.owner() : Owner.OPERATOR;
-          Listing listing =
-              new Listing(
-                  listed.stream()
-                      .filter(one -> !one.service.hasDerivedId())
-                      .map(one -> entry(report, one, /* hasLabels= */ listed.size() > 1))
-                      .toList(),
-                  isDown && drains.isInMaintenance(worst.inCatalog(), owner));
+          boolean isInMaintenance =
+              isDown
+                  && (listed.contains(worst)
+                      ? drains.isInMaintenance(worst)
+                      : drains.isInMaintenance(worst.inCatalog(), Owner.OPERATOR));
+          Listing listing = new Listing(entries(report, listed, states), isInMaintenance);
           CheckProfile profile =
               CheckProfiles.of(
                   listed.stream().map(one -> one.service).toList(),
@@ -468,9 +485,43 @@ final class Announcer {
     return services;
   }
 
-  private static boolean isDown(Map<Registration, TagPlan.State> states, Registration service) {
-    TagPlan.State state = states.get(service);
-    return state == TagPlan.State.OUT || state == TagPlan.State.FAILED;
+  /** Returns the entries of Consul's catalog for the registrations at one address. */
+  private List<Listing.Entry> entries(
+      StateReport report, List<Registration> listed, Map<Registration, TagPlan.State> states) {
+    if (listed.stream().allMatch(one -> one.service.hasDerivedId())) {
+      return List.of();
+    } else if (listed.size() == 1) {
+      return List.of(entry(report, listed.get(0), /* hasLabels= */ false));
+    }
+    return listed.stream()
+        .map(
+            one ->
+                withState(
+                    entry(report, one, /* hasLabels= */ true),
+                    states.get(one) == TagPlan.State.WORKS,
+                    report.state(one)))
+        .toList();
+  }
+
+  /**
+   * Returns an entry that has a critical check exactly if it is out of rotation. Other nodes have
+   * no other way to tell apart the IDs of an instance. The checks alone can disagree: one may have
+   * no result yet, or all may pass while a flapping service is held back.
+   */
+  private static Listing.Entry withState(
+      Listing.Entry entry, boolean isInRotation, ServiceState state) {
+    if (isInRotation != entry.checks().stream().anyMatch(Listing.Check::isCritical)) {
+      return entry;
+    }
+    String reason = SafeText.shorten(StateReport.downReason(state), Listing.MAX_NOTE);
+    List<Listing.Check> checks = new ArrayList<>(entry.checks());
+    checks.replaceAll(
+        check ->
+            isInRotation
+                ? check.isCritical() ? check.with(Listing.Check.PASSING, "") : check
+                : check.isOfNode() ? check : check.with(Listing.Check.CRITICAL, reason));
+    return new Listing.Entry(
+        entry.id(), entry.name(), entry.hasAddress(), checks, entry.unused(), entry.labels());
   }
 
   /** Returns one that only the tags name. */
@@ -543,7 +594,7 @@ final class Announcer {
         metadata);
   }
 
-  /** Returns what two services have at one place, as a server for TCP and UDP. */
+  /** Returns the combined metadata of two services that share an address. */
   static InstanceMetadata both(InstanceMetadata one, InstanceMetadata other) {
     List<String> tags = new ArrayList<>(one.labels().tags());
     tags.addAll(other.labels().tags());

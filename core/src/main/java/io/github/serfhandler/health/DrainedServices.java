@@ -19,7 +19,8 @@ import java.util.stream.Stream;
  * The services of this node that are out of use by hand. Immutable.
  *
  * @param drains by entry: {@code shop/web:8080}, {@code shop/web} for all ports, {@code web} of the
- *     node's first product, {@link LocalServices#ALL} or {@link LocalServices#APPLICATIONS}
+ *     node's first product, {@link LocalServices#ALL}, {@link LocalServices#APPLICATIONS}, or
+ *     {@linkplain Drains#entryOf one service ID}
  */
 record DrainedServices(Map<String, Drain> drains) {
   /** None. */

@@ -142,6 +142,30 @@ public final class Drainer {
   }
 
   /**
+   * Starts or ends Consul's maintenance mode for a service ID. Other IDs with the same name and
+   * port stay in rotation.
+   *
+   * @throws IllegalArgumentException if the ID is unknown
+   * @throws NotAllowedException if the sender may not change the service
+   */
+  public void maintain(String id, boolean isEnabled, String reason, Owner by) {
+    synchronized (services) {
+      Registration found = registrations.find(id);
+      if (found == null) {
+        throw new IllegalArgumentException("unknown service " + SafeText.quote(id));
+      }
+      if (isEnabled) {
+        requireMayChange(found.place(), by);
+        String entry = registrations.sharesAddress(found) ? Drains.entryOf(found) : found.place();
+        drains.add(List.of(entry), reason, announcer.report().known(), by);
+      } else {
+        requireMayChange(found.name(), by); // It also ends drains of all ports.
+        drains.remove(found, by);
+      }
+    }
+  }
+
+  /**
    * Drains each registered service for a client without a token, or brings them back: a drain of
    * the node would count for services that others add later.
    *

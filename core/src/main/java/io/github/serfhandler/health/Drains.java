@@ -34,6 +34,9 @@ final class Drains {
   /** How many drains are kept whose services have ended: these may return. */
   private static final int MAX_ENDED = 256;
 
+  /** Precedes the service ID in the entry of a drain that applies to that ID alone. */
+  private static final String OF_ID = "#";
+
   private final Registrations registrations;
   private final Clock clock;
   private final LongSupplier nanoTime;
@@ -102,10 +105,39 @@ final class Drains {
 
   /** Returns why a service is out of use by hand; empty if it is not. */
   Optional<Drain> of(Registration service) {
-    Optional<Drain> own = of(service.inCatalog(), service.owner());
+    Optional<Drain> own = of(service.inCatalog(), service.owner()).or(() -> ofId(service));
     return own.isPresent() || !service.isOpen()
         ? own
         : Optional.ofNullable(drained.drains().get(LocalServices.APPLICATIONS));
+  }
+
+  /** Returns the entry that drains one ID, but not the others at its address. */
+  static String entryOf(Registration service) {
+    return OF_ID + service.id();
+  }
+
+  /** Returns whether an entry is one of {@link #entryOf}. */
+  static boolean isOfId(String entry) {
+    return entry.startsWith(OF_ID);
+  }
+
+  private Optional<Drain> ofId(Registration service) {
+    return drained.entries().isEmpty()
+        ? Optional.empty()
+        : Optional.ofNullable(drained.drains().get(entryOf(service)))
+            .filter(drain -> drain.owner().mayChange(service.owner()));
+  }
+
+  /** Returns the service whose ID an entry names; empty for other entries and for unknown IDs. */
+  private Optional<Registration> named(String entry) {
+    return isOfId(entry)
+        ? Optional.ofNullable(registrations.find(entry.substring(OF_ID.length())))
+        : Optional.empty();
+  }
+
+  /** Returns whether a client of the HTTP API has drained this ID or its address. */
+  boolean isInMaintenance(Registration service) {
+    return ofId(service).isPresent() || isInMaintenance(service.inCatalog(), service.owner());
   }
 
   /** Returns the same for a service that only the tags of the Serf agent have. */
@@ -145,6 +177,7 @@ final class Drains {
             service.owner(),
             registrations.products(),
             (entry, drain) -> !entry.equals(LocalServices.ALL) && !drain.equals(ofApplications))
+        .or(() -> ofId(service))
         .map(drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.toString()));
   }
 
@@ -242,15 +275,27 @@ final class Drains {
         });
   }
 
-  /** Ends the drains of services, and those of their ports. */
+  /** Ends the drains of services, and those of their ports and IDs. */
   void remove(List<String> services, Owner by) {
+    remove(services, /* withIds= */ true, by);
+  }
+
+  /** Ends the drains of one ID and of its address. Other IDs keep their own drains. */
+  void remove(Registration service, Owner by) {
+    remove(List.of(service.place(), entryOf(service)), /* withIds= */ false, by);
+  }
+
+  private void remove(List<String> services, boolean withIds, Owner by) {
     Map<String, List<String>> byName =
         services.stream()
             .map(registrations::full)
             .collect(Collectors.groupingBy(ServiceTags::withoutPort));
     Predicate<String> same =
         old -> {
-          String full = registrations.full(old);
+          if (isOfId(old) && !withIds) {
+            return services.contains(old);
+          }
+          String full = registrations.full(named(old).map(Registration::place).orElse(old));
           return byName.getOrDefault(ServiceTags.withoutPort(full), List.of()).stream()
               .anyMatch(one -> isSame(full, one));
         };
@@ -261,7 +306,7 @@ final class Drains {
         });
   }
 
-  private static void requireMayChange(
+  private void requireMayChange(
       DrainedServices present, Predicate<String> filter, Owner by) {
     present
         .drains()
@@ -270,9 +315,10 @@ final class Drains {
               // Earlier versions have not kept who it was.
               boolean isKnown = !drain.owner().equals(Owner.TRUSTED);
               if (filter.test(entry) && isKnown && !by.mayChange(drain.owner())) {
+                String name = named(entry).map(Registration::place).orElse(entry);
                 throw new NotAllowedException(
                     "somebody else has drained %s; as root, run: serf-handler undrain %s"
-                        .formatted(entry, entry.startsWith(LocalServices.ALL) ? "" : entry)
+                        .formatted(name, name.startsWith(LocalServices.ALL) ? "" : name)
                         .strip());
               }
             });
@@ -280,7 +326,24 @@ final class Drains {
 
   /** Lets a drain of exactly this port follow the service to its new port or address. */
   void move(String before, Registration after) {
-    move(before, after.place());
+    Drain drain = drained.drains().get(before);
+    if (drain == null || registrations.at(before).isEmpty()) {
+      move(before, after.place());
+    } else if (!before.equals(after.place())) { // The IDs that stay behind stay drained.
+      change(present -> present.with(after.place(), drain));
+    }
+  }
+
+  /** Passes the drain of an ID on to the registration that replaces it. */
+  void rename(Registration before, Registration after) {
+    move(entryOf(before), entryOf(after));
+  }
+
+  /** Ends the drain of an ID that was deregistered. */
+  void forget(Registration removed) {
+    if (drained.entries().contains(entryOf(removed))) {
+      change(present -> present.without(entryOf(removed)::equals));
+    }
   }
 
   private void move(String before, String place) {
@@ -324,7 +387,10 @@ final class Drains {
     if (present.entries().size() < MAX_ENDED) {
       return present;
     }
-    List<String> ended = present.ended(known, registrations.products(), by);
+    List<String> ended =
+        present.ended(known, registrations.products(), by).stream()
+            .filter(entry -> named(entry).isEmpty())
+            .toList();
     int surplus = Math.max(0, ended.size() + 1 - MAX_ENDED);
     return present.without(Set.copyOf(ended.subList(0, surplus))::contains);
   }

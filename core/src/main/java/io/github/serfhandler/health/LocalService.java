@@ -11,8 +11,10 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -195,6 +197,26 @@ public record LocalService(
 
   boolean hasCheck(String checkId) {
     return checks.stream().anyMatch(check -> check.id().equals(checkId));
+  }
+
+  /** Returns whether the service has the tag {@code udp}. */
+  boolean isUdp() {
+    return tags.contains("udp");
+  }
+
+  /**
+   * Returns whether both definitions check the same targets in the same way. Check IDs, intervals
+   * and checks that were registered separately are ignored.
+   */
+  boolean hasSameChecks(LocalService other) {
+    return checkTargets().equals(other.checkTargets());
+  }
+
+  private Set<Map.Entry<CheckKind, List<String>>> checkTargets() {
+    return checks.stream()
+        .filter(check -> !check.options().separate())
+        .map(check -> Map.entry(check.kind(), check.target()))
+        .collect(Collectors.toSet());
   }
 
   /** Returns whether its application reports the state of a check. */

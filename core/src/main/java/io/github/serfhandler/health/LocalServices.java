@@ -272,11 +272,12 @@ public final class LocalServices {
    */
   synchronized List<MetadataPublisher.Source> sources(@Nullable InetAddress node) {
     Set<Registration> guests = registrations.guests();
+    Set<Registration> undescribed = announcer.undescribed();
     StateReport report = report();
     List<MetadataPublisher.Source> sources = new ArrayList<>();
     for (Registration one : registrations.counted()) {
       boolean warns = report.state(one).status() == HealthStatus.WARNING;
-      boolean isShown = !guests.contains(one) && !one.isUnresolved();
+      boolean isShown = !guests.contains(one) && !undescribed.contains(one) && !one.isUnresolved();
       sources.add(
           new MetadataPublisher.Source(
               one.resolved(),

@@ -46,9 +46,9 @@ public final class Registrar {
   }
 
   /**
-   * Adds a service of the API. It replaces the one with the same ID, and another one of the API
-   * with the same name, port and address; without a port, only if both have a check with the same
-   * ID. Equal checks keep their states.
+   * Adds a service of the API. It replaces the one with the same ID, and those that {@link
+   * Registrations} takes for an earlier start of the same application. Equal checks keep their
+   * states.
    */
   public void register(LocalService service) {
     register(service, Owner.TRUSTED);
@@ -66,7 +66,7 @@ public final class Registrar {
   public void register(LocalService service, Owner by) {
     synchronized (services) {
       registrations.requireMayRegister(service, by);
-      if (registrations.isFullFor(service)) {
+      if (registrations.isFullFor(service, by)) {
         makePlace(service, by);
       }
       makeSpace(service, by);
@@ -78,6 +78,7 @@ public final class Registrar {
           tags.own().services().contains(place)
               && (registrations.all().stream().noneMatch(one -> one.place().equals(place))
                   || registrations.isTakeover(service, by));
+      List<Registration> replaced = registrations.replacedBy(service, by);
       Registration added = registrations.register(service, by, isUnverified);
       added.followsEnded = isLeftOver;
       if (!isLeftOver) {
@@ -90,6 +91,7 @@ public final class Registrar {
                 .formatted(added));
       }
       old.ifPresent(before -> drains.move(before.place(), added));
+      replaced.forEach(before -> drains.rename(before, added));
       services.changed();
     }
   }
@@ -272,7 +274,10 @@ public final class Registrar {
         return false;
       }
       String place = removed.place();
-      if (removed.service.port() > 0 && isAnnounced) {
+      drains.forget(removed);
+      boolean isLast =
+          registrations.at(place).stream().noneMatch(one -> one.owner().mayChange(removed.owner()));
+      if (removed.service.port() > 0 && isAnnounced && isLast) {
         tags.forgetDown(place);
         if (drains.now().entries().contains(place)) {
           drains.change(now -> now.without(place::equals));

@@ -38,6 +38,9 @@ final class Registration {
   /** Whether the tags still named an earlier service at its place when it registered. */
   boolean followsEnded;
 
+  /** The state that its {@link SharedAddress} keeps until one of the IDs has a check result. */
+  TagPlan.State earlierState = TagPlan.State.PENDING;
+
   /** When the tags name a new service at the latest; null before that is planned. */
   @Nullable Long announcedFrom;
 

@@ -32,11 +32,14 @@ import org.jspecify.annotations.Nullable;
  * The services of this node by their IDs, from the settings and from the HTTP API, whose ones are
  * kept in a file, with the states of their checks. Not thread-safe.
  *
- * <p>Applications have different habits, so that a registration can mean the same instance as an
- * older one: with the same ID, or, as some choose a new ID at each start, with the same name, port
- * and address. It replaces that one, unless only one of both has the tag {@code udp}, which has
- * ports of its own. Workers without a port are the same if they share a check. One of the settings
- * hides the same one of the API, whose application can register and report as before.
+ * <p>Registrations with different IDs may share a name, port and address; see {@link
+ * SharedAddress}. Some applications choose a new ID at each start, so a new ID replaces an older one
+ * at the same address if both have the same tags and checks. Workers without a port are the same if
+ * they share a check ID. Two owners share an address only if exactly one has the tag {@code udp}.
+ *
+ * <p>A configured service hides a registration of the API at the same address, whose application
+ * can still register and report. The exception is a trusted registration that adds a tag to
+ * definitions with IDs of their own.
  *
  * <p>Two containers of a service may have a check with the same ID. Both are checked, and who names
  * the ID means the newest one of each service: the older one may have crashed.
@@ -199,7 +202,8 @@ final class Registrations {
 
   /** Returns an entry as in the tag {@code svc}, or of a drain, with its product if known. */
   String full(String entry) {
-    boolean isFull = entry.indexOf('/') >= 0 || entry.startsWith(LocalServices.ALL);
+    boolean isFull =
+        entry.indexOf('/') >= 0 || entry.startsWith(LocalServices.ALL) || Drains.isOfId(entry);
     return isFull || products.isEmpty() ? entry : home(entry) + "/" + entry;
   }
 
@@ -220,15 +224,46 @@ final class Registrations {
 
   /** Returns the services that count: without those that the settings replace. */
   List<Registration> counted() {
-    Set<String> configured =
+    Map<String, List<Registration>> configured =
         services.values().stream()
             .filter(one -> one.service.configured())
-            .map(Registration::place)
-            .collect(Collectors.toSet());
+            .collect(Collectors.groupingBy(Registration::place));
     return all().stream()
-        .filter(
-            one ->
-                one.service.configured() || one.isUnresolved() || !configured.contains(one.place()))
+        .filter(one -> !isHidden(one, configured.getOrDefault(one.place(), List.of())))
+        .toList();
+  }
+
+  /** Returns whether the configured services at the address of a registration take precedence. */
+  private static boolean isHidden(Registration one, List<Registration> configured) {
+    if (configured.isEmpty() || one.service.configured() || one.isUnresolved()) {
+      return false;
+    }
+    return one.isWithoutToken()
+        || configured.stream()
+            .map(other -> other.service)
+            .anyMatch(other -> other.hasDerivedId() || other.tags().containsAll(one.service.tags()));
+  }
+
+  /** Returns whether another registration that is not hidden has the same name, address and port. */
+  boolean sharesAddress(Registration one) {
+    List<Registration> same = at(one.place());
+    if (same.size() < 2) {
+      return false;
+    }
+    List<Registration> configured =
+        same.stream().filter(other -> other.service.configured()).toList();
+    return same.stream()
+        .anyMatch(
+            other ->
+                !other.equals(one)
+                    && !isHidden(other, configured)
+                    && other.owner().mayChange(one.owner()));
+  }
+
+  /** Returns the services at an entry of the tag {@code svc}. */
+  List<Registration> at(String place) {
+    return services.values().stream()
+        .filter(one -> !one.isNode && !one.isUnresolved() && one.place().equals(place))
         .toList();
   }
 
@@ -250,14 +285,9 @@ final class Registrations {
 
   /** Returns the service of the settings that replaces one, or else that one itself. */
   Registration counting(Registration one) {
-    return services.values().stream()
-        .filter(
-            other ->
-                other.service.configured()
-                    && !one.isUnresolved()
-                    && other.place().equals(one.place()))
-        .findFirst()
-        .orElse(one);
+    List<Registration> configured =
+        at(one.place()).stream().filter(other -> other.service.configured()).toList();
+    return isHidden(one, configured) ? configured.get(0) : one;
   }
 
   /** Returns the services whose checks do not count, since the settings name them without any. */
@@ -268,9 +298,9 @@ final class Registrations {
             .map(Registration::place)
             .collect(Collectors.toSet());
     return all().stream()
-        .filter(one -> !one.service.checks().isEmpty())
+        .filter(one -> !one.service.checks().isEmpty() && unchecked.contains(one.place()))
+        .filter(one -> !counting(one).equals(one))
         .map(Registration::place)
-        .filter(unchecked::contains)
         .distinct()
         .toList();
   }
@@ -285,7 +315,7 @@ final class Registrations {
    * @throws NotAllowedException if not
    */
   void requireMayRegister(LocalService service, Owner by) {
-    for (Registration old : replacedBy(service)) {
+    for (Registration old : replacedBy(service, by)) {
       requireMayChange(old, service.id(), by);
     }
   }
@@ -391,7 +421,7 @@ final class Registrations {
 
   /** Returns whether a service would replace a registration whose state it must not inherit. */
   boolean isTakeover(LocalService service, Owner by) {
-    return replacedBy(service).stream().anyMatch(old -> !old.passesStateTo(by));
+    return replacedBy(service, by).stream().anyMatch(old -> !old.passesStateTo(by));
   }
 
   /**
@@ -404,11 +434,11 @@ final class Registrations {
    */
   Registration register(LocalService service, Owner by, boolean isUnverified) {
     requireChangeable(service.id(), "change");
-    if (isFullFor(service)) {
+    if (isFullFor(service, by)) {
       throw new IllegalArgumentException(
           "this node has " + MAX_SERVICES + " services already; deregister some of them");
     }
-    List<Registration> replaced = replacedBy(service);
+    List<Registration> replaced = replacedBy(service, by);
     Entry entry = new Entry(service, by, isUnverified);
     Registration old = services.get(service.id());
     if (old == null && !replaced.isEmpty()) {
@@ -450,7 +480,7 @@ final class Registrations {
       return Optional.empty(); // Nearly always, and faster.
     }
     long added =
-        RegistrationFile.text(new Entry(service, by)).length() - length(replacedBy(service));
+        RegistrationFile.text(new Entry(service, by)).length() - length(replacedBy(service, by));
     return isTooLong(present + added)
         ? newestOfMost(by, Registrations::length, added)
         : Optional.empty();
@@ -463,38 +493,51 @@ final class Registrations {
         .sum();
   }
 
-  /** Returns the services that mean the same instance as one that registers now. */
-  private List<Registration> replacedBy(LocalService service) {
+  /** Returns the registrations that a new one replaces. */
+  List<Registration> replacedBy(LocalService service, Owner by) {
     String place = resolved(service).toString();
+    Registration known = services.get(service.id());
+    boolean isUpdate = known != null && known.place().equals(place);
     List<Registration> replaced = new ArrayList<>();
     for (Registration other : services.values()) {
-      boolean isSame =
+      boolean isAtSameAddress =
           !other.service.configured()
-              && !other.service.isNode()
+              && !other.isNode
               && other.place().equals(place)
               && unresolvedHost(other.service).equals(unresolvedHost(service))
-              && isUdp(other.service) == isUdp(service)
-              && (service.port() > 0
-                  || service.checks().stream()
-                      .anyMatch(check -> other.service.hasCheck(check.id())));
-      if (isSame || other.id().equals(service.id())) {
+              && other.service.isUdp() == service.isUdp();
+      if (other.id().equals(service.id())
+          || (isAtSameAddress && !canShare(other, service, by, isUpdate))) {
         replaced.add(other);
       }
     }
     return replaced;
   }
 
+  /**
+   * Returns whether a service can stay beside a registration with another ID at its address.
+   *
+   * @param isUpdate whether its own ID is registered there already, so that it is no restart
+   */
+  private static boolean canShare(
+      Registration other, LocalService service, Owner by, boolean isUpdate) {
+    if (service.port() == 0) {
+      return service.checks().stream().noneMatch(check -> other.service.hasCheck(check.id()));
+    }
+    boolean isRestart =
+        !isUpdate
+            && Set.copyOf(service.tags()).equals(Set.copyOf(other.service.tags()))
+            && service.hasSameChecks(other.service);
+    return !isRestart && by.mayChange(other.owner()) && other.owner().mayChange(by);
+  }
+
   private static String unresolvedHost(LocalService service) {
     return service.details().isUnresolved() ? service.details().address() : "";
   }
 
-  private static boolean isUdp(LocalService service) {
-    return service.tags().contains("udp");
-  }
-
   /** Returns whether another service must leave before this one can register. */
-  boolean isFullFor(LocalService service) {
-    return all().size() >= MAX_SERVICES && !service.isNode() && replacedBy(service).isEmpty();
+  boolean isFullFor(LocalService service, Owner by) {
+    return all().size() >= MAX_SERVICES && !service.isNode() && replacedBy(service, by).isEmpty();
   }
 
   /**

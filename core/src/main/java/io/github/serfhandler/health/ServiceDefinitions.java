@@ -98,6 +98,10 @@ public final class ServiceDefinitions {
           "ttl");
 
   private final Map<String, LocalService> services = new LinkedHashMap<>();
+
+  /** The services of the settings, as in the tag {@code svc}. They have no IDs of their own. */
+  private final Set<String> inSettings = new HashSet<>();
+
   private final List<String> problems = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
 
@@ -109,6 +113,7 @@ public final class ServiceDefinitions {
    */
   public ServiceDefinitions(List<LocalService> configured, Map<String, String> files) {
     configured.forEach(service -> services.put(service.id(), service));
+    configured.forEach(service -> inSettings.add(service.toString()));
     Map<String, Map<String, JsonValue>> parsed = new LinkedHashMap<>();
     files.forEach((file, text) -> attempt(file, () -> parsed.put(file, parse(file, text))));
     parsed.forEach((file, members) -> addAll(file, "service", members, this::addService));
@@ -273,9 +278,9 @@ public final class ServiceDefinitions {
           "there is another service with the ID %s; give one of them another id"
               .formatted(SafeText.quote(service.id())));
     }
-    if (services.values().stream().anyMatch(one -> one.toString().equals(service.toString()))) {
+    if (inSettings.contains(service.toString())) {
       throw new IllegalArgumentException(
-          service + " occurs twice; remove one, or give it another port");
+          service + " is also in the setting services; remove it there or here");
     }
     services.put(service.id(), service);
   }

@@ -49,7 +49,11 @@ record TagPlan(ServiceTags tags, OwnTags own, Set<String> missing, String proble
     /** Out of use, and it will come back. */
     OUT,
     /** Out of use because of its checks: one that works may take its space. */
-    FAILED
+    FAILED;
+
+    boolean isDown() {
+      return this == OUT || this == FAILED;
+    }
   }
 
   /**
@@ -60,7 +64,7 @@ record TagPlan(ServiceTags tags, OwnTags own, Set<String> missing, String proble
    */
   record Candidate(LocalService service, State state, boolean isTrusted) {
     boolean isOut() {
-      return state == State.OUT || state == State.FAILED;
+      return state.isDown();
     }
 
     /** Returns whether this one leaves the tags if the other one has no space there. */

@@ -609,6 +609,25 @@ class RegistrationApiTest {
     assertThat(services.services().get(0).drained()).isFalse();
   }
 
+  @Test
+  void treatsIdsWithTheSameNameAndPortSeparately() throws Exception {
+    for (String role : List.of("primary", "replica")) {
+      put(
+          "service/register",
+          "{'ID': '%1$s', 'Name': 'pg', 'Port': 5432, 'Tags': ['%1$s'], 'Check': {'TTL': '1h'}}"
+              .formatted(role));
+    }
+    put("check/pass/service:primary", "");
+    assertHealth("id/primary", 200, "passing");
+    assertHealth("id/replica", 503, "critical");
+    put("check/pass/service:replica", "");
+    put("service/maintenance/primary?enable=true", "");
+    assertHealth("id/primary", 503, "maintenance");
+    assertHealth("id/replica", 200, "passing");
+    put("service/deregister/primary", "");
+    assertThat(only().id()).isEqualTo("replica");
+  }
+
   /** A deployment gives the application another port, and ends the maintenance afterwards. */
   @Test
   void keepsTheMaintenanceOfAServiceThatMoves() throws Exception {

@@ -240,16 +240,15 @@ class ServicesTypeTest {
           {"name": "of b", "service_id": "b", "ttl": "5s"}]}
         """;
     List<LocalService> services = fromDir(Map.of("web.json", text));
-    assertThat(services).hasToString("[api:81, a, last:82]");
-    assertThat(services.get(2).checks()).hasSize(1);
+    assertThat(services).hasToString("[api:81, a, a, last:82]");
+    assertThat(services.get(3).checks()).hasSize(1);
     String place = ":2: services_dir: " + folder.resolve("consul.d/web.json") + ": ";
     assertThat(settings.failures().stream().map(line -> line.split(place, 2)[1]))
         .containsExactly(
             "service \"b\": Port: expected a number, found a text",
             "service \"a\": there is another service with the ID \"a\"; give one of them another id",
             "service 4: expected an object, found a number",
-            "service \"a\": a occurs twice; remove one, or give it another port",
-            "service \"api\": api:81 occurs twice; remove one, or give it another port",
+            "service \"api\": api:81 is also in the setting services; remove it there or here",
             "service \"c\": Kind is not supported: serf-handler has no service mesh; leave it out",
             "check 2: Invalid TTL: invalid duration \"soon\"; write for example 10s or 1m30s",
             "check \"of b\": there is no service with the ID \"b\"; correct service_id, or that service");

@@ -1,0 +1,37 @@
+package io.github.serfhandler.catalog;
+
+import java.util.List;
+
+/**
+ * Tells apart the service IDs of an instance that has several, for the HTTP API and DNS. Stateless.
+ */
+public final class SharedInstance {
+  private SharedInstance() {}
+
+  /**
+   * Returns whether an ID is out of rotation even if its instance is in rotation. An instance that
+   * is down can only be in rotation because its service fails open. Its node then gives it the tags
+   * of the IDs that failed last, and only these IDs are in rotation.
+   */
+  public static boolean isExcluded(ServiceRegistration instance, Listing.Entry entry) {
+    if (instance.metadata().listing().entries().size() < 2) {
+      return false;
+    }
+    return instance.down()
+        ? !instance.metadata().labels().tags().containsAll(entry.labels().tags())
+        : entry.checks().stream().anyMatch(Listing.Check::isCritical);
+  }
+
+  /** Returns the tags of all IDs that are in rotation while the instance is. */
+  public static List<String> tags(ServiceRegistration instance) {
+    List<Listing.Entry> entries = instance.metadata().listing().entries();
+    if (entries.size() < 2 || entries.stream().allMatch(entry -> entry.labels().isEmpty())) {
+      return instance.metadata().labels().tags();
+    }
+    return entries.stream()
+        .filter(entry -> !isExcluded(instance, entry))
+        .flatMap(entry -> entry.labels().tags().stream())
+        .distinct()
+        .toList();
+  }
+}
