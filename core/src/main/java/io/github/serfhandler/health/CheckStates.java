@@ -281,6 +281,7 @@ final class CheckStates {
   boolean start(Registration service, Set<String> drained, List<CheckTracker> due) {
     long now = nanoTime.getAsLong();
     boolean isChanged = false;
+    boolean hasExpired = false;
     for (CheckTracker check : service.checks.all()) {
       boolean isDue = check.dueIn(now) == 0;
       if (check.spec.kind() == CheckKind.ALIAS) {
@@ -290,10 +291,14 @@ final class CheckStates {
         check.due = now + interval.toNanos();
         String reason = "no report for " + interval.toSeconds() + "s";
         isChanged |= record(check, CheckResult.of(HealthStatus.CRITICAL, reason), service);
+        hasExpired = true;
       } else if (isDue) {
         check.start(now);
         due.add(check);
       }
+    }
+    if (hasExpired) {
+      services.reports.trySave(service);
     }
     return isChanged;
   }

@@ -203,6 +203,7 @@ public final class LocalServices {
   /** Sets what the monitor does after each change. It must not wait. */
   synchronized void onChange(Runnable task) {
     registrations.checks.startMonitoring();
+    registrations.reports.start();
     monitor = task;
   }
 
@@ -237,10 +238,12 @@ public final class LocalServices {
 
   /**
    * Returns whether there is nothing to check, to announce or to withdraw, and the status file of
-   * an earlier process names no service.
+   * an earlier process names no service. A record may still name a deregistered service.
    */
   synchronized boolean isIdle() {
+    RecordExchange exchange = records;
     return registrations.checked().isEmpty()
+        && (exchange == null || !exchange.exists())
         && drains.now().entries().isEmpty()
         && tags.own().services().isEmpty()
         && tags.own().down().isEmpty()
@@ -258,6 +261,7 @@ public final class LocalServices {
     for (Registration one : registrations.checked()) {
       if (!before.contains(one)) {
         announcer.adopt(one);
+        registrations.reports.trySave(one);
       }
     }
     drains.moveConfigured(tags.own().services());
@@ -436,6 +440,11 @@ public final class LocalServices {
   /** Returns why a service cannot be announced, and how to fix it; empty if all can be. */
   synchronized String problem() {
     return announcer.problem();
+  }
+
+  /** Returns why the states of TTL checks would not survive a restart; empty if they would. */
+  synchronized String unsavedReports() {
+    return registrations.reports.problem();
   }
 
   /** Returns the services whose checks do not count, since others announce them in the tags. */

@@ -61,7 +61,7 @@ public final class Registrar {
    *     not signed, and its checks do not take out of use what others announce at the same place
    * @throws NotAllowedException if it would replace one of another user
    * @throws io.github.serfhandler.files.StoreException if it would be lost with this process; then
-   *     nothing has changed
+   *     nothing has changed, unless only the states of its TTL checks could not be saved
    */
   public void register(LocalService service, Owner by) {
     synchronized (services) {
@@ -93,6 +93,7 @@ public final class Registrar {
       old.ifPresent(before -> drains.move(before.place(), added));
       replaced.forEach(before -> drains.rename(before, added));
       services.changed();
+      registrations.reports.save(added);
     }
   }
 
@@ -356,6 +357,7 @@ public final class Registrar {
    * The same from a client.
    *
    * @throws NotAllowedException if the check belongs to another user, or he reports for it
+   * @throws io.github.serfhandler.files.StoreException if the report applies, but cannot be saved
    */
   public boolean report(String checkId, HealthStatus status, String output, Owner by) {
     synchronized (services) {
@@ -374,6 +376,7 @@ public final class Registrar {
       if (isChanged) {
         services.changed();
       }
+      reporting.forEach(registrations.reports::save);
       return true;
     }
   }

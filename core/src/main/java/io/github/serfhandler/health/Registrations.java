@@ -67,6 +67,9 @@ final class Registrations {
   /** The states of the checks. */
   final CheckStates checks;
 
+  /** The states of the TTL checks on disk. */
+  final SavedReports reports;
+
   private List<String> products = List.of();
   private boolean isSigning;
 
@@ -80,6 +83,7 @@ final class Registrations {
 
   Registrations(Clock clock, LongSupplier nanoTime) {
     this.checks = new CheckStates(this, clock, nanoTime);
+    this.reports = new SavedReports(this, clock, nanoTime);
   }
 
   /** Adds what an earlier process has kept in a directory, and keeps changes there from now on. */
@@ -95,6 +99,7 @@ final class Registrations {
     } else {
       save(OwnFile::write); // It has moved with this process; what it finds is older.
     }
+    reports.open(store, confDir);
   }
 
   /** Writes again what could not be written. */
@@ -103,6 +108,7 @@ final class Registrations {
       file.retry();
       nodeFile.retry();
     }
+    reports.retry();
   }
 
   private void save(BiConsumer<OwnFile, String> writer) {
@@ -406,6 +412,7 @@ final class Registrations {
     Set<String> ids = configured.stream().map(LocalService::id).collect(Collectors.toSet());
     List<Registration> gone = before.stream().filter(one -> !ids.contains(one.id())).toList();
     gone.forEach(one -> services.remove(one.id()));
+    gone.forEach(one -> reports.delete(one.id()));
     return gone.stream()
         .filter(one -> names.contains(one.name()))
         .map(Registration::place)
@@ -451,6 +458,9 @@ final class Registrations {
     requireSpace(next);
     save(next, service.isNode(), OwnFile::keep);
     services = next;
+    replaced.stream()
+        .filter(one -> !one.id().equals(service.id()))
+        .forEach(one -> reports.delete(one.id()));
     if (replaced.isEmpty() && services.size() == NEARLY_FULL) {
       LOG.log(
           Level.WARNING,
@@ -576,6 +586,7 @@ final class Registrations {
     Registration removed = services.remove(id);
     if (removed != null) {
       save(OwnFile::write);
+      reports.delete(id);
     }
     return removed;
   }

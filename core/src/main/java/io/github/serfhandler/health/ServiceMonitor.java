@@ -283,6 +283,12 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
           Problem.critical(Kind.SERVICE, "the states of services cannot be announced")
               .because(failure));
     }
+    String unsaved = services.unsavedReports();
+    if (!unsaved.isEmpty()) {
+      found.add(
+          Problem.warning(Kind.SERVICE, "the states of TTL checks would not survive a restart")
+              .because(unsaved));
+    }
     List<String> shadowed = services.shadowed();
     if (!shadowed.isEmpty()) {
       found.add(

@@ -708,7 +708,9 @@ class LocalServicesTest {
   /** A slow start takes longer than a short TTL. */
   @Test
   void awaitsReportsOnlyWhenTheyCanArrive(@TempDir Path folder) {
-    open(folder).registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    LocalServices first = open(folder);
+    first.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    assertThat(first.registrar().report("ttl", PASSING, "")).isTrue();
     LocalServices next = open(folder);
     next.adopt(new ServiceTags(Map.of("products", "shop", "svc", "shop/web:8080")));
     clock.advance(TTL.plusSeconds(20));
@@ -1142,12 +1144,9 @@ class LocalServicesTest {
   @Test
   void anOldSuccessInTheFileBringsNoFailedServiceBack(@TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
-    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)));
-    assertThat(first.registrar().report("a", PASSING, "")).isTrue();
-    ServiceTags working = first.next(EMPTY);
-    assertThat(first.registrar().report("a", CRITICAL, "")).isTrue();
-    ServiceTags failed = first.next(working);
-    assertThat(first.registrar().report("a", PASSING, "")).isTrue();
+    first.registrar().register(web(80, http(1)));
+    finish(first, PASSING);
+    ServiceTags failed = first.next(EMPTY).with("down", "shop/web:80");
     assertThat(restarted(first, failed, folder).next(failed).inUse()).isEmpty();
   }
 
@@ -1184,7 +1183,6 @@ class LocalServicesTest {
     assertThat(first.registrar().report("service:web", last, "")).isTrue();
 
     LocalServices second = open(folder);
-    assertThat(second.services().get(0).status()).isEqualTo(PENDING);
     second.adopt(first.plan(EMPTY).tags());
     assertThat(second.services().get(0).status()).isEqualTo(last);
   }
