@@ -27,8 +27,10 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
   /** The longest notes and output of a check, in characters. */
   public static final int MAX_NOTE = 200;
 
+  /** The most entries that other nodes read. */
+  public static final int MAX_ENTRIES = 1000;
+
   private static final int MAX_TEXT = 300;
-  private static final int MAX_ENTRIES = 1000;
   private static final int MAX_CHECKS = 64;
 
   /**

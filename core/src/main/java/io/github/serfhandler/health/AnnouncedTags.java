@@ -260,6 +260,11 @@ final class AnnouncedTags {
         ofAgent());
   }
 
+  /** Returns the entries of the tag {@code svc} that serf-handler has not added. */
+  List<String> placesOfAgent() {
+    return ofAgent().map(ServiceRegistration::toString).toList();
+  }
+
   /** Returns the services in the tags that serf-handler has not added. */
   private Stream<ServiceRegistration> ofAgent() {
     Set<String> added = own.services();

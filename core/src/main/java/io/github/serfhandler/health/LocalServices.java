@@ -6,6 +6,8 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.record.RecordExchange;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
@@ -135,6 +137,11 @@ public final class LocalServices {
     tags.open(store, confDir);
   }
 
+  /** Returns whether a configuration directory has registrations that this user can read. */
+  public static boolean hasReadableRegistrations(Path confDir) {
+    return Files.isReadable(confDir.resolve(OwnFile.FOLDER).resolve(Registrations.FILE));
+  }
+
   /**
    * Reads again which services are drained, if another process has changed that. Also writes again
    * what could not be written, or was removed.
@@ -248,6 +255,20 @@ public final class LocalServices {
         && tags.own().services().isEmpty()
         && tags.own().down().isEmpty()
         && !registrations.checks.hasEarlier();
+  }
+
+  /**
+   * Returns why other nodes could not receive these services of the settings together with those
+   * from all other sources, and the remedy; empty if they could.
+   */
+  public synchronized Optional<String> excess(List<LocalService> configured) {
+    return new RecordAdmission(registrations, tags).excess(configured);
+  }
+
+  /** Returns what other nodes do not receive because the record of this node is full. */
+  List<Problem> recordProblems() {
+    RecordExchange exchange = records;
+    return exchange == null ? List.of() : RecordAdmission.problems(exchange.omitted());
   }
 
   /**

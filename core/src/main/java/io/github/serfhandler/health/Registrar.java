@@ -66,9 +66,13 @@ public final class Registrar {
   public void register(LocalService service, Owner by) {
     synchronized (services) {
       registrations.requireMayRegister(service, by);
-      if (registrations.isFullFor(service, by)) {
+      registrations.requireChangeable(service.id(), "change");
+      List<Registration> leaving = new RecordAdmission(registrations, tags).admit(service, by);
+      if (registrations.isFullFor(service, by) && registrations.isExactlyFull() && leaving.isEmpty()) {
         makePlace(service, by);
       }
+      registrations.requirePlace(service, by, leaving.size());
+      leaving.forEach(one -> giveWay(one.id(), service, "its owner uses the most space"));
       makeSpace(service, by);
       Optional<Registration> old = tags.announced(service.id());
       boolean isUnverified = !by.isTrusted() && ownProducts().isEmpty();

@@ -29,6 +29,7 @@ final class Registration {
 
   private String place;
   private @Nullable String text;
+  private RecordUsage.@Nullable Size size;
 
   /** The last result of {@link #metadata}, and its argument: each change needs all of a node. */
   private @Nullable InstanceMetadata metadata;
@@ -88,6 +89,13 @@ final class Registration {
   String text() {
     String known = text == null ? RegistrationFile.text(entry) : text;
     text = known;
+    return known;
+  }
+
+  /** Returns the bytes that it needs in the record of this node. */
+  RecordUsage.Size size() {
+    RecordUsage.Size known = size == null ? RecordUsage.Size.of(service) : size;
+    size = known;
     return known;
   }
 

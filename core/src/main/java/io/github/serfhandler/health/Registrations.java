@@ -48,6 +48,9 @@ import org.jspecify.annotations.Nullable;
  * node has that product, also if another one becomes the first.
  */
 final class Registrations {
+  /** The file with the services of the API, in {@link OwnFile#FOLDER}. */
+  static final String FILE = "registrations.json";
+
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
   private static final int MAX_SERVICES = 1000;
   private static final int NEARLY_FULL = 900;
@@ -89,7 +92,7 @@ final class Registrations {
   /** Adds what an earlier process has kept in a directory, and keeps changes there from now on. */
   void open(FileStore store, Path confDir) {
     boolean isFirst = file == null;
-    OwnFile ofServices = new OwnFile(store, confDir, "registrations.json", PRIVATE, LOG);
+    OwnFile ofServices = new OwnFile(store, confDir, FILE, PRIVATE, LOG);
     OwnFile ofNode = new OwnFile(store, confDir, "node-checks.json", PRIVATE, LOG);
     file = ofServices;
     nodeFile = ofNode;
@@ -230,12 +233,17 @@ final class Registrations {
 
   /** Returns the services that count: without those that the settings replace. */
   List<Registration> counted() {
+    return counted(services.values());
+  }
+
+  /** Returns the services among some registrations that no configured service hides. */
+  static List<Registration> counted(Collection<Registration> all) {
     Map<String, List<Registration>> configured =
-        services.values().stream()
+        all.stream()
             .filter(one -> one.service.configured())
             .collect(Collectors.groupingBy(Registration::place));
-    return all().stream()
-        .filter(one -> !isHidden(one, configured.getOrDefault(one.place(), List.of())))
+    return all.stream()
+        .filter(one -> !one.isNode && !isHidden(one, configured.getOrDefault(one.place(), List.of())))
         .toList();
   }
 
@@ -441,10 +449,7 @@ final class Registrations {
    */
   Registration register(LocalService service, Owner by, boolean isUnverified) {
     requireChangeable(service.id(), "change");
-    if (isFullFor(service, by)) {
-      throw new IllegalArgumentException(
-          "this node has " + MAX_SERVICES + " services already; deregister some of them");
-    }
+    requirePlace(service, by, 0);
     List<Registration> replaced = replacedBy(service, by);
     Entry entry = new Entry(service, by, isUnverified);
     Registration old = services.get(service.id());
@@ -492,7 +497,7 @@ final class Registrations {
     long added =
         RegistrationFile.text(new Entry(service, by)).length() - length(replacedBy(service, by));
     return isTooLong(present + added)
-        ? newestOfMost(by, Registrations::length, added)
+        ? newestOfMost(all(), by, Registrations::length, added)
         : Optional.empty();
   }
 
@@ -551,18 +556,37 @@ final class Registrations {
   }
 
   /**
+   * Requires that the number of services allows a registration.
+   *
+   * @param leaving how many services are removed first
+   */
+  void requirePlace(LocalService service, Owner by, int leaving) {
+    if (isFullFor(service, by) && all().size() - leaving >= MAX_SERVICES) {
+      throw new IllegalArgumentException(
+          "cannot register %s: this node has %d services, and the API adds services only up to %d; deregister some of them"
+              .formatted(SafeText.quote(service.id()), all().size(), MAX_SERVICES));
+    }
+  }
+
+  /** Returns whether removing one service would make room for a new one. */
+  boolean isExactlyFull() {
+    return all().size() == MAX_SERVICES;
+  }
+
+  /**
    * Returns the newest service of the local user who has registered the most, if somebody has
    * fewer: nobody can take all places. The settings and who has the token come first.
    */
   Optional<Registration> newestOfMost(Owner by) {
-    return newestOfMost(by, List::size, 1);
+    return newestOfMost(all(), by, List::size, 1);
   }
 
-  private Optional<Registration> newestOfMost(
-      Owner by, ToLongFunction<List<Registration>> amount, long added) {
+  /** The same for any amount, of which the sender wants to add some. */
+  static Optional<Registration> newestOfMost(
+      List<Registration> all, Owner by, ToLongFunction<List<Registration>> amount, long added) {
     Map<Owner, List<Registration>> shares =
-        all().stream()
-            .filter(Registration::isWithoutToken)
+        all.stream()
+            .filter(one -> !one.isNode && one.isWithoutToken())
             .collect(Collectors.groupingBy(Registration::owner));
     long own = by.isTrusted() ? 0 : amount.applyAsLong(shares.getOrDefault(by, List.of())) + added;
     return shares.values().stream()
@@ -571,7 +595,8 @@ final class Registrations {
         .map(most -> most.get(most.size() - 1));
   }
 
-  private void requireChangeable(String id, String verb) {
+  /** Requires that an ID is not that of a configured service. */
+  void requireChangeable(String id, String verb) {
     Registration old = services.get(id);
     if (old != null && old.service.configured()) {
       throw new IllegalArgumentException(

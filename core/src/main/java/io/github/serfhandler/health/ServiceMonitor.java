@@ -283,6 +283,7 @@ public final class ServiceMonitor implements FollowListener, AutoCloseable {
           Problem.critical(Kind.SERVICE, "the states of services cannot be announced")
               .because(failure));
     }
+    found.addAll(services.recordProblems());
     String unsaved = services.unsavedReports();
     if (!unsaved.isEmpty()) {
       found.add(

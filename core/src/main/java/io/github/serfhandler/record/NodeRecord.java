@@ -33,7 +33,7 @@ import java.util.TreeMap;
  */
 final class NodeRecord {
   /** More than a node can register, since its tags may name others. */
-  private static final int MAX_SERVICES = 1500;
+  static final int MAX_SERVICES = 1500;
 
   /** For all services together, in bytes. */
   static final int MAX_SIZE = 1 << 20;

@@ -60,6 +60,14 @@ final class OwnRecord {
   @GuardedBy("this")
   private boolean isTooLong;
 
+  /** Whether the record has no reasons, because the services are too long with them. */
+  @GuardedBy("this")
+  private boolean lacksReasons;
+
+  /** The number of services beyond the limit. */
+  @GuardedBy("this")
+  private int surplusServices;
+
   /**
    * Continues with what {@link #text} returned in an earlier process.
    *
@@ -92,8 +100,9 @@ final class OwnRecord {
   }
 
   /** Returns the record with these services; empty if there has never been one. */
-  synchronized Optional<NodeRecord> update(
-      String node, SortedMap<String, RecordedService> services) {
+  synchronized Optional<NodeRecord> update(String node, SortedMap<String, RecordedService> all) {
+    SortedMap<String, RecordedService> services = RecordLimits.limited(all);
+    surplusServices = all.size() - services.size();
     State last = present;
     if (last == null && services.isEmpty()) {
       return Optional.empty();
@@ -112,14 +121,22 @@ final class OwnRecord {
     return Optional.of(last.record);
   }
 
+  /** Returns what the record leaves out. */
+  synchronized RecordLimits.Omitted omitted() {
+    return present == null
+        ? RecordLimits.Omitted.NOTHING
+        : new RecordLimits.Omitted(surplusServices, lacksReasons, isTooLong);
+  }
+
   /**
-   * Returns the services in JSON. If all are too long, some lose their tags and metadata: first
-   * those of the local user who has the most, the longest first.
+   * Returns the services in JSON. If they are too long, they lose their reasons. If that is not
+   * enough, some lose their tags and metadata: first those of the local user who has the most, the
+   * longest first.
    */
   @GuardedBy("this")
   private SortedMap<String, String> texts(SortedMap<String, RecordedService> services) {
     SortedMap<String, String> texts = new TreeMap<>();
-    State last = isTooLong ? null : present; // Its texts are whole.
+    State last = lacksReasons ? null : present; // Its texts are whole.
     services.forEach(
         (place, service) -> {
           String known =
@@ -128,10 +145,14 @@ final class OwnRecord {
                   : null;
           texts.put(place, known == null ? service.text() : known);
         });
-    int size =
-        texts.entrySet().stream()
-            .mapToInt(one -> bytes(one.getKey()) + bytes(one.getValue()))
-            .sum();
+    int size = size(texts);
+    SortedMap<String, RecordedService> terse = new TreeMap<>();
+    lacksReasons = size > NodeRecord.MAX_SIZE;
+    if (lacksReasons) {
+      services.forEach((place, service) -> terse.put(place, RecordLimits.withoutReasons(service)));
+      terse.forEach((place, service) -> texts.put(place, service.text()));
+      size = size(texts);
+    }
     boolean wasTooLong = isTooLong;
     isTooLong = size > NodeRecord.MAX_SIZE;
     if (isTooLong && !wasTooLong) {
@@ -141,9 +162,15 @@ final class OwnRecord {
               .formatted(size, NodeRecord.MAX_SIZE));
     }
     if (isTooLong) {
-      shorten(services, texts, size - NodeRecord.MAX_SIZE);
+      shorten(terse, texts, size - NodeRecord.MAX_SIZE);
     }
     return texts;
+  }
+
+  private static int size(SortedMap<String, String> texts) {
+    return texts.entrySet().stream()
+        .mapToInt(one -> bytes(one.getKey()) + bytes(one.getValue()))
+        .sum();
   }
 
   private static void shorten(

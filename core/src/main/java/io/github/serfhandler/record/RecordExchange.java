@@ -303,6 +303,11 @@ public final class RecordExchange implements FollowListener, AutoCloseable {
     return "";
   }
 
+  /** Returns what the record of this node leaves out to stay within its limits. */
+  public RecordLimits.Omitted omitted() {
+    return own.omitted();
+  }
+
   /** Returns whether this node has a record. */
   public boolean exists() {
     return own.record().isPresent();

@@ -1687,17 +1687,18 @@ class LocalServicesTest {
   @Test
   void nobodyTakesTheSpaceOfOthersInTheRecord(@TempDir Path folder) {
     try (ToldServices told = new ToldServices(services, folder)) {
-      services.registrar().register(tagged(1, 4_000), Owner.TRUSTED);
-      services.registrar().register(tagged(2, 4_000), new Owner(false, "alice"));
-      for (int port = 3; port < 300; port++) {
+      for (int port = 3; port < 250; port++) {
         services.registrar().register(tagged(port, 3_900), Owner.ANYBODY);
       }
+      // A start accepts settings that do not fit beside the registrations.
+      services.configure(
+          IntStream.range(1000, 1050).mapToObj(i -> tagged(i, 4_000).asConfigured()).toList());
       assertThat(Node.encodedSize(plan(EMPTY))).as("with space for other tags").isBetween(400, 460);
       assertThat(told.all())
-          .hasSize(299)
+          .hasSize(297)
           .filteredOn(one -> one.metadata().isEmpty())
           .isNotEmpty()
-          .allMatch(one -> one.port() > 2);
+          .allMatch(one -> one.port() < 1000);
     }
   }
 

@@ -74,6 +74,7 @@ final class AgentCommand {
     if (invocation.value(CHECK)) {
       Resident.Work work = Resident.checked(now -> work(now, providers), invocation.settings());
       work.close();
+      SettingsCheck.requireServicesFit(invocation.settings());
       if (UnitCommand.isInUnit(System.getenv())) { // In ExecReload, as the user of the service.
         Resident.requireWritable(invocation.settings());
       }

@@ -408,6 +408,9 @@ final class Resident {
           .equals(plan.settings().value(SettingsTable.CONF_DIR).toAbsolutePath())) {
         requireWritable(settings);
       }
+      if (plan.work().ownsCopy()) {
+        SettingsCheck.requireServicesFit(settings, services);
+      }
       List<String> changes = settings.changesSince(plan.settings());
       String changed =
           changes.isEmpty() ? "none changed" : "changed: " + String.join(", ", changes);

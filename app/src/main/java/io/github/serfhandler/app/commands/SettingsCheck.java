@@ -3,6 +3,7 @@ package io.github.serfhandler.app.commands;
 import io.github.serfhandler.app.doctor.MissingPrograms;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.wiring.SettingsReview;
 import io.github.serfhandler.app.wiring.SnapshotWarnings;
@@ -16,12 +17,14 @@ import io.github.serfhandler.files.FilePreview;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.health.LocalServices;
 import io.github.serfhandler.http.TlsFiles;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.source.ValueFormat;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,6 +46,30 @@ final class SettingsCheck {
     found.addAll(MissingPrograms.of(settings, System.getenv()));
     found.addAll(unknownNames(settings, files, configuration));
     return found;
+  }
+
+  /**
+   * Checks that the services fit into the record of this node, together with the saved
+   * registrations if this user can read them.
+   *
+   * @throws SettingsException if they do not fit
+   */
+  static void requireServicesFit(Settings settings) {
+    LocalServices saved = new LocalServices(Clock.systemUTC());
+    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    if (LocalServices.hasReadableRegistrations(confDir)) {
+      saved.open(Wiring.store(notice -> {}), confDir);
+    }
+    requireServicesFit(settings, saved);
+  }
+
+  /** The same beside the services of a running process. */
+  static void requireServicesFit(Settings settings, LocalServices present) {
+    Optional<String> excess = present.excess(settings.value(SettingsTable.SERVICES));
+    if (excess.isPresent()) {
+      throw new SettingsException(
+          List.of(settings.origin(SettingsTable.SERVICES) + ": services: " + excess.get()));
+    }
   }
 
   /** Returns the certificates that the other side rejects. A reload must still be possible. */

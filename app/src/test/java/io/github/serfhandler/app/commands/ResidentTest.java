@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -80,6 +81,25 @@ class ResidentTest {
         .contains("warning: " + first + " is not read: of several --config");
     check[3] = "--dns-ttl=2s";
     assertThat(Run.of(check).err()).contains("warning: --dns-ttl: dns.ttl: without effect");
+  }
+
+  @Test
+  void checksTheNumberOfServicesFromAllSources(@TempDir Path folder) throws IOException {
+    Path definitions = Files.createDirectory(folder.resolve("services.d"));
+    Path own = Files.createDirectories(folder.resolve("conf/.serf-handler"));
+    Files.writeString(definitions.resolve("db.json"), "{\"service\": {\"name\": \"db\"}}");
+    Path file = folder.resolve("settings.yml");
+    Files.writeString(
+        file,
+        "conf_dir: %s\nservices_dir: %s\nservices: %s\n"
+            .formatted(
+                own.getParent(),
+                definitions,
+                IntStream.range(1, 1500).mapToObj(port -> "web:" + port).toList()));
+    String[] check = {"agent", "--check", "--config=" + file, "--rpc-addr=127.0.0.1:1"};
+    assertThat(Run.of(check).assertDone().out()).isEqualTo("the settings are valid\n");
+    Files.writeString(own.resolve("registrations.json"), "[{\"Name\": \"app\"}]");
+    Run.of(check).assertFailed(2, "would have 1501 service instances, but the limit is 1500");
   }
 
   @Test

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -122,6 +123,7 @@ class ReloadIT {
             "products: q\nhandlers: {jars: /none/my.jar}\n",
             "products: q\nrpc: {auth_file: /none/key}\n",
             "products: q\napi.listen: 127.0.0.1:1\ndns.listen: 127.0.0.1:1\n",
+            "products: q\nservices: " + IntStream.range(1, 1502).mapToObj(i -> "web:" + i).toList(),
             "products: q\nfiles.render: ['template=" + broken + ":" + temp + "/out']\n");
     for (int i = 0; i < faults.size(); i++) {
       settings(faults.get(i));
