@@ -306,8 +306,7 @@ final class Drains {
         });
   }
 
-  private void requireMayChange(
-      DrainedServices present, Predicate<String> filter, Owner by) {
+  private void requireMayChange(DrainedServices present, Predicate<String> filter, Owner by) {
     present
         .drains()
         .forEach(

@@ -93,7 +93,8 @@ final class RecordAdmission {
       Problem problem =
           omitted.metadata()
               ? Problem.critical(
-                  Kind.SERVICE, "some services of this node are announced without tags and metadata")
+                  Kind.SERVICE,
+                  "some services of this node are announced without tags and metadata")
               : Problem.warning(
                   Kind.SERVICE, "other nodes do not see why the checks of this node fail");
       found.add(

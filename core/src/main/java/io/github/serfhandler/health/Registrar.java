@@ -68,7 +68,9 @@ public final class Registrar {
       registrations.requireMayRegister(service, by);
       registrations.requireChangeable(service.id(), "change");
       List<Registration> leaving = new RecordAdmission(registrations, tags).admit(service, by);
-      if (registrations.isFullFor(service, by) && registrations.isExactlyFull() && leaving.isEmpty()) {
+      if (registrations.isFullFor(service, by)
+          && registrations.isExactlyFull()
+          && leaving.isEmpty()) {
         makePlace(service, by);
       }
       registrations.requirePlace(service, by, leaving.size());

@@ -33,9 +33,10 @@ import org.jspecify.annotations.Nullable;
  * kept in a file, with the states of their checks. Not thread-safe.
  *
  * <p>Registrations with different IDs may share a name, port and address; see {@link
- * SharedAddress}. Some applications choose a new ID at each start, so a new ID replaces an older one
- * at the same address if both have the same tags and checks. Workers without a port are the same if
- * they share a check ID. Two owners share an address only if exactly one has the tag {@code udp}.
+ * SharedAddress}. Some applications choose a new ID at each start, so a new ID replaces an older
+ * one at the same address if both have the same tags and checks. Workers without a port are the
+ * same if they share a check ID. Two owners share an address only if exactly one has the tag {@code
+ * udp}.
  *
  * <p>A configured service hides a registration of the API at the same address, whose application
  * can still register and report. The exception is a trusted registration that adds a tag to
@@ -243,7 +244,8 @@ final class Registrations {
             .filter(one -> one.service.configured())
             .collect(Collectors.groupingBy(Registration::place));
     return all.stream()
-        .filter(one -> !one.isNode && !isHidden(one, configured.getOrDefault(one.place(), List.of())))
+        .filter(
+            one -> !one.isNode && !isHidden(one, configured.getOrDefault(one.place(), List.of())))
         .toList();
   }
 
@@ -255,10 +257,13 @@ final class Registrations {
     return one.isWithoutToken()
         || configured.stream()
             .map(other -> other.service)
-            .anyMatch(other -> other.hasDerivedId() || other.tags().containsAll(one.service.tags()));
+            .anyMatch(
+                other -> other.hasDerivedId() || other.tags().containsAll(one.service.tags()));
   }
 
-  /** Returns whether another registration that is not hidden has the same name, address and port. */
+  /**
+   * Returns whether another registration that is not hidden has the same name, address and port.
+   */
   boolean sharesAddress(Registration one) {
     List<Registration> same = at(one.place());
     if (same.size() < 2) {

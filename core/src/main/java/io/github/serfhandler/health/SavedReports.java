@@ -36,10 +36,10 @@ import org.jspecify.annotations.Nullable;
  * Keeps the states of TTL checks on disk, so that a report which the API has acknowledged survives
  * a crash of this process. Used under the lock of {@link LocalServices}.
  *
- * <p>Each service with TTL checks has one small file, so the cost of a report does not depend on the
- * number of services. A report that changes nothing only sets the modification time of that file,
- * at most once a second. The next process restores a failure regardless of its age, and a success
- * if the last report is within the TTL.
+ * <p>Each service with TTL checks has one small file, so the cost of a report does not depend on
+ * the number of services. A report that changes nothing only sets the modification time of that
+ * file, at most once a second. The next process restores a failure regardless of its age, and a
+ * success if the last report is within the TTL.
  *
  * <p>Writes do not wait for the disk, because no state applies after a reboot.
  */

@@ -11,8 +11,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The limits of a node's record. Other nodes, including those of released versions, reject the whole
- * record if it exceeds one of them. Stateless.
+ * The limits of a node's record. Other nodes, including those of released versions, reject the
+ * whole record if it exceeds one of them. Stateless.
  */
 public final class RecordLimits {
   /** The maximum number of instances. Service IDs that share an address are one instance. */
@@ -43,8 +43,8 @@ public final class RecordLimits {
   }
 
   /**
-   * Returns at most {@link #MAX_INSTANCES} services. Those in the Serf tags come first, and those of
-   * local users last.
+   * Returns at most {@link #MAX_INSTANCES} services. Those in the Serf tags come first, and those
+   * of local users last.
    */
   static SortedMap<String, RecordedService> limited(SortedMap<String, RecordedService> services) {
     if (services.size() <= MAX_INSTANCES) {

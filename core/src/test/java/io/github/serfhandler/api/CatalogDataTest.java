@@ -8,6 +8,7 @@ import io.github.serfhandler.api.Datacenter.ServiceEntry;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.SharedInstances;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.MemberStatus;
@@ -73,6 +74,19 @@ class CatalogDataTest {
         .extracting(ServiceEntry::note)
         .contains("connection refused", "Agent alive and reachable");
     assertThat(shown.withoutReason()).containsExactly("b");
+  }
+
+  @Test
+  void onlyTheIdOfTheCurrentRolePassesEvenIfTheServiceFailsOpen() {
+    for (boolean failsOpen : List.of(false, true)) {
+      CatalogData shown =
+          new CatalogData(SharedInstances.primaryAndReplica(failsOpen), DownReasons.NONE, false);
+      assertThat(shown.datacenter("shop").instances("pg"))
+          .hasSize(4)
+          .filteredOn(ServiceEntry::isPassing)
+          .extracting(one -> one.node().name() + " " + one.id())
+          .containsExactly("db1 primary", "db2 replica");
+    }
   }
 
   private static AnswerKey key(String path) {

@@ -9,6 +9,7 @@ import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.catalog.SharedInstances;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
@@ -132,6 +133,21 @@ class DnsResponseTest {
         .map(Record::rdataToString)
         .sorted()
         .toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "primary.pg.service.shop.serf, A, 10.0.0.1",
+    "replica.pg.service.shop.serf, A, 10.0.0.2",
+    "pg.service.shop.serf, SRV, 1 25600 5432 db1.node.serf. 1 25600 5432 db2.node.serf."
+  })
+  void findsAnAddressWithSeveralIdsOnceAndByItsCurrentRole(String name, String type, String found)
+      throws IOException {
+    for (boolean failsOpen : List.of(false, true)) {
+      DnsZone zone = new DnsZone(SharedInstances.primaryAndReplica(failsOpen), SETTINGS);
+      Message response = ask(zone, query(name + ".", Type.value(type)), false);
+      assertThat(String.join(" ", data(response, Section.ANSWER))).isEqualTo(found);
+    }
   }
 
   @ParameterizedTest

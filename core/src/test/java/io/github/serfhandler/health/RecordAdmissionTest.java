@@ -150,7 +150,9 @@ class RecordAdmissionTest {
       services.configure(all);
       ServiceTags tags = services.next(EMPTY);
       assertThat(told.all()).hasSize(sent);
-      assertThat(services.recordProblems()).singleElement().matches(one -> one.severity() == Severity.CRITICAL);
+      assertThat(services.recordProblems())
+          .singleElement()
+          .matches(one -> one.severity() == Severity.CRITICAL);
       assertThat(services.excess(all)).as("a reload that makes nothing worse").isEmpty();
       services.configure(all.subList(0, 100));
       tags = services.next(tags);

@@ -124,7 +124,8 @@ class SharedAddressTest {
     if (!source.equals("files")) {
       services.registrar().register(role("replica"));
     }
-    for (List<String> roles : List.of(List.of("primary", "replica"), List.of("replica", "primary"))) {
+    for (List<String> roles :
+        List.of(List.of("primary", "replica"), List.of("replica", "primary"))) {
       report(roles.get(0), PASSING);
       report(roles.get(1), CRITICAL);
       assertThat(idsInRotation()).containsExactly(roles.get(0));
@@ -264,7 +265,8 @@ class SharedAddressTest {
     "b, health, first second",
     "a, other, first second"
   })
-  void aNewIdReplacesOnlyARegistrationWithTheSameTagsAndChecks(String tag, String path, String ids) {
+  void aNewIdReplacesOnlyARegistrationWithTheSameTagsAndChecks(
+      String tag, String path, String ids) {
     services.registrar().register(service("first", "'Tags': ['a'], " + probe("health")));
     services.registrar().register(service("second", "'Tags': ['" + tag + "'], " + probe(path)));
     assertThat(ids()).containsExactly(ids.split(" ", -1));
