@@ -2,6 +2,7 @@ package io.github.serfhandler.health;
 
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Incident;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -148,8 +149,10 @@ public final class Registrar {
   private void giveWay(String id, LocalService added, String reason) {
     LOG.log(
         Level.WARNING,
-        "%s is deregistered, as there is no space for %s, and %s"
-            .formatted(registrations.find(id), added, reason));
+        Incident.loss(
+            "a service was deregistered to make room for another one",
+            "%s is deregistered, as there is no space for %s, and %s"
+                .formatted(registrations.find(id), added, reason)));
     boolean unused = remove(id);
   }
 
@@ -174,8 +177,10 @@ public final class Registrar {
       if (one.entry.isUnverified() && !product.isEmpty() && !products.contains(product)) {
         LOG.log(
             Level.WARNING,
-            "%s is removed: it registered without a token, and this node does not belong to %s; set api.token, or add the product to the tag products"
-                .formatted(one, product));
+            Incident.loss(
+                "a service was deregistered because this node is not in its product",
+                "%s is removed: it registered without a token, and this node does not belong to %s; set api.token, or add the product to the tag products"
+                    .formatted(one, product)));
         boolean unused = remove(one.id());
       }
     }

@@ -5,6 +5,7 @@ import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Incident;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -90,7 +91,10 @@ final class RegistrationFile {
           checks.add(new RegistrationBody(check.asObject()).check("", ""));
         } catch (IllegalArgumentException e) { // A kind of a later version.
           LOG.log(
-              Level.WARNING, "ignoring a saved check of %s: %s".formatted(service, e.getMessage()));
+              Level.WARNING,
+              Incident.loss(
+                  "a saved check could not be restored",
+                  "ignoring a saved check of %s: %s".formatted(service, e.getMessage())));
         }
       }
     }

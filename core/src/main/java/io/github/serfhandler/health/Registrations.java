@@ -9,6 +9,7 @@ import io.github.serfhandler.health.RegistrationFile.Entry;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.Incident;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -628,7 +629,11 @@ final class Registrations {
       services.computeIfAbsent(
           entry.service().id(), id -> create(entry, null, /* isRestored= */ true));
     } catch (IllegalArgumentException | JsonException e) {
-      LOG.log(Level.WARNING, "ignoring a saved registration: " + e.getMessage());
+      LOG.log(
+          Level.WARNING,
+          Incident.loss(
+              "a saved registration could not be restored",
+              "ignoring a saved registration: " + e.getMessage()));
     }
   }
 }
