@@ -70,6 +70,6 @@ public final class RequiredServices implements FollowListener {
     List<String> others = List.copyOf(snapshot.catalog().services(name.product()));
     return problem
         .because("no node has registered it" + Nearest.hint(name.service(), others))
-        .fix("start an instance, or remove the service from files.render and uses");
+        .fix("start an instance, or correct or remove the name in the settings of that node");
   }
 }

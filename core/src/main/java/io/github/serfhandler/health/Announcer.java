@@ -163,23 +163,27 @@ final class Announcer {
   }
 
   /**
-   * Returns the places that are excluded from fail-open while they are down. One excluded service
-   * excludes its whole port, which may be a standby. Workers without a port must all be excluded.
+   * Returns the places that are excluded from fail-open while they are down. Of several IDs at one
+   * port, the one that failed last decides. Workers without a port must all be excluded.
    */
   private Set<String> excluded(Map<Registration, TagPlan.State> states) {
-    Map<String, Boolean> places = new HashMap<>();
     Set<Registration> guests = registrations.guests();
-    states.forEach(
-        (one, state) -> {
-          if (state != TagPlan.State.PENDING && !guests.contains(one)) {
-            places.merge(
-                one.place(),
-                failOpen.isExcluded(one),
-                one.service.port() == 0 ? Boolean::logicalAnd : Boolean::logicalOr);
-          }
-        });
-    places.values().removeIf(isExcluded -> !isExcluded);
-    return places.keySet();
+    Set<String> places = new HashSet<>();
+    SharedAddress.byPlace(states, guests, drains::isInMaintenance)
+        .forEach(
+            (place, address) -> {
+              Registration last = address.representative();
+              List<Registration> deciding =
+                  (last.service.port() == 0 ? address.all() : List.of(last))
+                      .stream()
+                          .filter(one -> states.get(one) != TagPlan.State.PENDING)
+                          .filter(one -> !guests.contains(one))
+                          .toList();
+              if (!deciding.isEmpty() && deciding.stream().allMatch(failOpen::isExcluded)) {
+                places.add(place);
+              }
+            });
+    return places;
   }
 
   /**

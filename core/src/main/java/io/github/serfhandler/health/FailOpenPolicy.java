@@ -26,6 +26,10 @@ import java.util.concurrent.TimeUnit;
  * <p>Example with an interval of 10 s: db1 becomes critical at 12:00:00. If db2 becomes critical by
  * 12:00:21, both stay in rotation. Otherwise db1 is excluded until it is back in rotation.
  *
+ * <p>The first instance to recover from a shared outage gets all the traffic and may fail again.
+ * Instances that were failing open therefore remain eligible until another one has been healthy for
+ * two minutes without interruption.
+ *
  * <p>The instance's own node decides, and {@link Announcer} announces the instance as {@code
  * starting}. Consumers therefore need neither a history nor synchronized clocks.
  */
@@ -38,6 +42,9 @@ final class FailOpenPolicy {
   /** The additional time that it needs in Serf's tags, whose updates are rate-limited. */
   private static final long TAGS_NANOS = Duration.ofSeconds(10).toNanos();
 
+  /** How long another instance has to be healthy before a shared outage is over. */
+  private static final long RECOVERY_NANOS = Duration.ofMinutes(2).toNanos();
+
   private final Registrations registrations;
 
   /** Since when each service has been failing, by its ID. */
@@ -45,6 +52,12 @@ final class FailOpenPolicy {
 
   /** The IDs of the failing services that have failed alone. */
   private final Set<String> failedAlone = new HashSet<>();
+
+  /** The IDs of the failing services that have been in rotation through fail-open. */
+  private final Set<String> failedOpen = new HashSet<>();
+
+  /** For each of these, since when another instance has been healthy. */
+  private final Map<String, Long> recoveredAt = new HashMap<>();
 
   /** When the next grace period ends; only valid if {@link #hasDeadline}. */
   private long deadline;
@@ -88,6 +101,8 @@ final class FailOpenPolicy {
     }
     failingSince.keySet().retainAll(ids);
     failedAlone.retainAll(ids);
+    failedOpen.retainAll(ids);
+    recoveredAt.keySet().retainAll(ids);
     isUndecided = failedAlone.size() < ids.size(); // Before the cluster is read: see() may race.
     hasDeadline = false;
     boolean isChanged = false;
@@ -96,9 +111,18 @@ final class FailOpenPolicy {
       long since = failingSince.computeIfAbsent(one.id(), id -> now);
       long lag = failedAlone.contains(one.id()) ? -1 : lagOfHealthyPeer(one);
       if (lag < 0) {
+        recoveredAt.remove(one.id());
+        LocalService own = one.resolved();
+        if (cluster.catalog.isAllDown(own.product(), own.name())) {
+          failedOpen.add(one.id());
+        }
         continue;
       }
-      long end = since + entry.getValue() + lag;
+      long grace = entry.getValue() + lag;
+      long end =
+          failedOpen.contains(one.id())
+              ? recoveredAt.computeIfAbsent(one.id(), id -> now) + Math.max(grace, RECOVERY_NANOS)
+              : since + grace;
       if (end - now <= 0) {
         isChanged |= failedAlone.add(one.id());
         LOG.log(

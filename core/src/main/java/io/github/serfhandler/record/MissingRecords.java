@@ -59,8 +59,8 @@ public final class MissingRecords implements FollowListener {
     /** Requests for the record get no response. */
     NO_RESPONSE(
         "requests for the service record get no response",
-        "check that serf-handler runs on both nodes, that firewalls allow TCP and UDP to Serf's"
-            + " port, and that both have the same Serf key");
+        "allow TCP and UDP to Serf's port; check the MTU between the nodes, their Serf keys, and that"
+            + " serf-handler runs on both");
 
     private final String reason;
     private final String remedy;

@@ -18,6 +18,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.ManualClock;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -182,6 +183,53 @@ class FailOpenPolicyTest {
     peer(FAILING);
     run(120);
     assertThat(inRotationWhenAllFail()).containsExactly("n1", "n2");
+  }
+
+  /** Lets n1 see both instances down, so that both are in rotation through fail-open. */
+  private void failOpen() {
+    Member self = member("n1", FAILING, MemberStatus.ALIVE);
+    Member other = member("n2", FAILING, MemberStatus.ALIVE);
+    boolean unused = services.see("n1", Catalog.of(List.of(self, other)));
+    run(30);
+  }
+
+  @Test
+  void aSharedOutageEndsOnlyWhenAnotherInstanceStaysHealthy() {
+    define(Map.of(), tcp(1));
+    become(CRITICAL);
+    for (int recovery = 0; recovery < 2; recovery++) {
+      failOpen();
+      peer(HEALTHY);
+      run(120);
+      assertThat(inRotationWhenAllFail()).containsExactly("n1", "n2");
+    }
+    run(1);
+    assertThat(inRotationWhenAllFail()).isEmpty();
+  }
+
+  @Test
+  void ofSeveralIdsAtOnePortTheOneThatFailedLastDecides() {
+    peer(HEALTHY);
+    for (String role : List.of("primary", "replica")) {
+      String body =
+          "{'ID': '%1$s', 'Name': 'db', 'Port': 5432, 'Tags': ['%1$s'], 'Check': {'TTL': '10m'}}";
+      byte[] json = body.formatted(role).replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+      services.registrar().register(RegistrationBody.of(json).service("shop", null));
+    }
+    report("primary", PASSING, PASSING, CRITICAL, CRITICAL);
+    report("replica", PASSING, PASSING, PASSING, PASSING, PASSING, PASSING, CRITICAL);
+    assertThat(inRotationWhenAllFail()).containsExactly("n1", "n2");
+    run(10);
+    assertThat(inRotationWhenAllFail()).isEmpty();
+  }
+
+  /** Reports the results of a TTL check, one every two seconds. */
+  private void report(String id, HealthStatus... results) {
+    for (HealthStatus status : results) {
+      assertThat(services.registrar().report("service:" + id, status, "", Owner.OPERATOR)).isTrue();
+      step();
+      run(2);
+    }
   }
 
   @Test

@@ -64,7 +64,7 @@ class MissingRecordsTest {
     assertThat(after(1))
         .singleElement()
         .asString()
-        .contains("incomplete service data from web1", "firewalls");
+        .contains("incomplete service data from web1", "allow TCP and UDP");
     assertThat(after(1)).extracting(Problem::severity).containsExactly(Severity.WARNING);
     assertThat(log.visibleLines()).hasSize(1);
     records.put(record);

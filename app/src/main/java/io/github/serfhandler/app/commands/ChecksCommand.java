@@ -61,8 +61,8 @@ final class ChecksCommand {
     if (isCurrent && hasWarning) {
       // Many programs end with status 1 when a service is down, as grep does.
       invocation.note(
-          "A warning leaves the service in use. To take it out, let the program end with status 2,"
-              + " or add \"warning: fails\" to the check.");
+          "A warning leaves the instance in rotation. To take it out, add \"warning: fails\" to the"
+              + " check, or make the check critical (exit status 2 for a program).");
     }
     agent.silence().ifPresent(invocation::warn);
     if (!isCurrent) {

@@ -351,7 +351,10 @@ final class RunningWork implements AutoCloseable {
     Supplier<Cause> cause =
         direct == null
             ? () -> Cause.NOT_REQUESTED
-            : () -> direct.works() ? Cause.NO_RESPONSE : Cause.LOCAL_AGENT;
+            : () ->
+                direct.works() && !direct.isBlockedByScript()
+                    ? Cause.NO_RESPONSE
+                    : Cause.LOCAL_AGENT;
     MissingRecords missing = new MissingRecords(records, cause, System::nanoTime, LOG);
     tell("records", Duration.ZERO, missing::problems);
     List<ServiceName> names = new ArrayList<>(settings.get(SettingsTable.USES).orElse(List.of()));

@@ -315,7 +315,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
       ofFile.forEach(warning -> warn("%s: %s", place, warning));
       if (!ofFile.isEmpty()) {
         omitted.add(
-            Problem.of(Problem.Severity.NOTE, Problem.Kind.FILE, place + " leaves out services")
+            Problem.of(Problem.Severity.NOTE, Problem.Kind.FILE, place + " may leave out services")
                 .because(Names.of(ofFile, "; ", 1)));
       }
       for (String name : new TreeSet<>(file.renderer().requested())) {
