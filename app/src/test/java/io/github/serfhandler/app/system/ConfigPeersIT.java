@@ -117,7 +117,7 @@ class ConfigPeersIT {
                 .hasSize(bursts * keysPerBurst + 1));
     SerfNode late =
         serf.start(SerfOptions.named("late").withProfile("local").withTag("products", "p"));
-    late.join(a);
+    late.join(nodes.toArray(SerfNode[]::new));
     PackagedProgram daemon = fleet.handle(late);
     try {
       fleet.awaitFiles(List.of(late), fleet.files(a));

@@ -67,8 +67,7 @@ class FollowIT {
   void removeAddedNodes() {
     for (SerfNode node : added) {
       if (node.isRunning()) {
-        node.leave();
-        nodes.forEach(permanent -> permanent.awaitStatus(node, "left"));
+        leave(node);
       }
     }
     awaitPermanentNodes(shared);
@@ -79,6 +78,16 @@ class FollowIT {
     added.add(node);
     node.join(nodes.get(1));
     return node;
+  }
+
+  /** Gossip can miss a member, which then never lists a short-lived node as left. */
+  private static void leave(SerfNode node) {
+    node.leave();
+    for (SerfNode permanent : nodes) {
+      Waiting.until(
+          "the departure",
+          () -> assertThat(permanent.members()).doesNotContainEntry(node.name(), "alive"));
+    }
   }
 
   private static void awaitPermanentNodes(ConfDir conf) {
@@ -231,8 +240,7 @@ class FollowIT {
     itsOwn.awaitNodes("p", "good", "node12");
     Waiting.until("its files", () -> assertThat(itsOwn.texts()).isEqualTo(shared.texts()));
 
-    hostile.leave();
-    nodes.forEach(node -> node.awaitStatus(hostile, "left"));
+    leave(hostile);
     shared.awaitNodes("p", "good");
   }
 
