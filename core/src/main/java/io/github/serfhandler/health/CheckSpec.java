@@ -1,6 +1,7 @@
 package io.github.serfhandler.health;
 
 import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.util.FreeText;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +66,7 @@ public record CheckSpec(
   public CheckSpec {
     target = List.copyOf(target);
     LocalService.requireText("the ID of the check", id, 1);
-    LocalService.requireText("the name of the check", name, 0);
+    name = FreeText.truncate(FreeText.firstLine(name), LocalService.MAX_ID);
     if (target.size() > MAX_ARGUMENTS || String.join("", target).length() > MAX_TEXT) {
       throw new IllegalArgumentException(
           "a check has at most %d arguments of together %d characters; run a script instead"

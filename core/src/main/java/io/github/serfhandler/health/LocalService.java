@@ -52,7 +52,7 @@ public record LocalService(
   /** Before the user who has registered them; nobody for those of any local user. */
   private static final String NODE_OF = "_node@";
 
-  private static final int MAX_ID = 255;
+  static final int MAX_ID = 255;
   private static final int MAX_CHECKS = 16;
   private static final int MAX_ENTRIES = 64;
 

@@ -9,6 +9,7 @@ import io.github.serfhandler.json.JsonNumber;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.FreeText;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -412,12 +413,7 @@ public final class RegistrationBody {
   }
 
   private String notes() {
-    String notes = text("Notes");
-    if (notes.length() > CheckSpec.MAX_TEXT) {
-      throw new IllegalArgumentException(
-          "the Notes of a check have at most " + CheckSpec.MAX_TEXT + " characters");
-    }
-    return notes;
+    return FreeText.truncate(text("Notes"), CheckSpec.MAX_TEXT);
   }
 
   /** Returns the status that this reports. */

@@ -116,7 +116,7 @@ final class Arguments {
       options.put(flag, true);
       return false;
     }
-    boolean usesNext = value == null && next != null && !next.startsWith("--");
+    boolean usesNext = value == null && next != null && isValueOf(flag, next);
     String text = usesNext ? next : value;
     if (text == null) {
       throw new UsageException(name + " needs a value; write " + flag.usage());
@@ -139,6 +139,21 @@ final class Arguments {
       }
     }
     return usesNext;
+  }
+
+  /**
+   * Returns whether the argument after a flag is its value. Free text may start with dashes, but
+   * {@code -m --wait} is what remains of {@code -m $EMPTY --wait}.
+   */
+  private boolean isValueOf(Setting<?> flag, String next) {
+    if (!next.startsWith("--")) {
+      return true;
+    }
+    String name = next.split("=", 2)[0];
+    return flag.type().isFreeText()
+        && !name.equals("--help")
+        && find(name, command.options()) == null
+        && find(name, command.settings()) == null;
   }
 
   private static @Nullable Setting<?> find(String flag, List<Setting<?>> settings) {

@@ -24,7 +24,7 @@ final class ChecksType extends MappingType<CheckSpec> {
     static final Field<List<String>> RUN =
         Field.in(ALL, "run", new Fields.CommandType("[/usr/local/bin/ok]"));
     static final Field<Duration> TTL = Field.in(ALL, "ttl", ValueTypes.duration("1s", "24h"));
-    static final Field<String> NAME = Field.in(ALL, "name", ValueTypes.text("NAME"));
+    static final Field<String> NAME = Field.in(ALL, "name", ValueTypes.freeText("NAME"));
     static final Field<Duration> INTERVAL =
         Field.in(ALL, "interval", ValueTypes.duration("1s", "24h"));
     static final Field<Duration> TIMEOUT =
@@ -36,7 +36,7 @@ final class ChecksType extends MappingType<CheckSpec> {
     static final Field<String> METHOD = Field.in(ALL, "method", ValueTypes.text("METHOD"));
     static final Field<Map<String, String>> HEADER =
         Field.in(ALL, "header", new ServicesType.Metadata());
-    static final Field<String> BODY = Field.in(ALL, "body", ValueTypes.text("TEXT"));
+    static final Field<String> BODY = Field.in(ALL, "body", ValueTypes.freeText("TEXT"));
     static final Field<Boolean> TLS = Field.in(ALL, "tls", ValueTypes.onOff());
     static final Field<Boolean> TLS_VERIFY = Field.in(ALL, "tls_verify", ValueTypes.onOff());
     static final Field<String> TLS_SERVER_NAME =

@@ -51,6 +51,11 @@ public abstract class ValueType<T> {
     return false;
   }
 
+  /** Whether a value may be any text, even one that starts with {@code --}. */
+  public boolean isFreeText() {
+    return false;
+  }
+
   /** Whether a value can be given as a flag or in the environment. */
   public boolean hasText() {
     return true;

@@ -205,9 +205,24 @@ public final class ValueTypes {
     };
   }
 
-  /** Returns a text of one line that is not blank, with at most 512 characters. */
+  /** Returns a name or address: one line that is not blank, with at most 512 characters. */
   public static ValueType<String> text(String placeholder) {
     return text(placeholder, 512);
+  }
+
+  /** Returns a type that accepts any text, also an empty one or one with several lines. */
+  public static ValueType<String> freeText(String placeholder) {
+    return new ValueType<>(placeholder) {
+      @Override
+      public String parse(String text) {
+        return text;
+      }
+
+      @Override
+      public boolean isFreeText() {
+        return true;
+      }
+    };
   }
 
   private static ValueType<String> text(String placeholder, int max) {

@@ -121,7 +121,7 @@ complete -c serf-handler -n '__serf_handler_typed "" "help"' -a undrain -d 'brin
 complete -c serf-handler -n '__serf_handler_typed "" "help"' -a config -d 'shows and changes the configuration of the fleet'
 complete -c serf-handler -n '__serf_handler_typed "config" "help config"' -a publish -d 'publishes a new version of a key'
 complete -c serf-handler -n '__serf_handler_typed "config publish" "config set" "config delete" "config import"' -l dry-run -d 'print the difference, who accepts it and what restarts; change nothing'
-complete -c serf-handler -n '__serf_handler_typed "config publish" "config set" "config edit" "config rollback" "config delete" "config import"' -l message -x -d 'the reason, for config history; short form: -m'
+complete -c serf-handler -n '__serf_handler_typed "config publish" "config set" "config edit" "config rollback" "config delete" "config import"' -l message -x -d 'the reason, whose first line config history shows; short form: -m'
 complete -c serf-handler -n '__serf_handler_typed "config publish" "config set" "config edit" "config rollback" "config delete"' -l version -x -d 'version to publish (default: one more than the newest)'
 complete -c serf-handler -n '__serf_handler_typed "config publish" "config set" "config edit" "config rollback" "config delete" "config import"' -l wait -d 'wait for the results of the nodes of the product'
 complete -c serf-handler -n '__serf_handler_typed "config publish" "config set" "config edit" "config rollback" "config delete" "config import"' -l timeout -x -d 'maximum time for --wait (default: as long as the nodes need)'

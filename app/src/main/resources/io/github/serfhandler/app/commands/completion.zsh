@@ -231,7 +231,7 @@ _serf-handler() {
   [[ $command == ('config publish'|'config set'|'config delete'|'config import') ]] &&
     flags+=('*--dry-run[print the difference, who accepts it and what restarts; change nothing]')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import') ]] &&
-    flags+=('*--message=[the reason, for config history; short form\: -m]:TEXT:()')
+    flags+=('*--message=[the reason, whose first line config history shows; short form\: -m]:TEXT:()')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete') ]] &&
     flags+=('*--version=[version to publish (default\: one more than the newest)]:N:()')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import') ]] &&

@@ -7,6 +7,7 @@ import io.github.serfhandler.health.CheckKind;
 import io.github.serfhandler.health.CheckOptions;
 import io.github.serfhandler.health.CheckSpec;
 import io.github.serfhandler.health.LocalService;
+import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,6 +43,40 @@ class ServicesTypeTest {
                 """))
         .extracting(LocalService::toString)
         .containsExactly("web:80", "shop/db:5432");
+  }
+
+  @Test
+  void acceptsFreeTextAsTheNameAndBodyOfACheck() throws IOException {
+    String body = "{\n\t\"query\": \"" + "x".repeat(600) + "\"\n}\n";
+    var check =
+        load("""
+                services:
+                  name: web
+                  checks:
+                    http: "http://web/"
+                    name: "\\u2714\\ufe0f Home\\tpage\\nof the shop"
+                    body: %s
+                """
+                .formatted(JsonValue.of(body).compact()))
+            .get(0)
+            .checks()
+            .get(0);
+    assertThat(check.name()).isEqualTo("\u2714 Home page");
+    assertThat(check.options().request().body()).isEqualTo(body);
+  }
+
+  @Test
+  void truncatesALongNameAndLongNotesOfAConsulCheck() throws IOException {
+    Path directory = Files.createDirectory(folder.resolve("consul.d"));
+    Files.writeString(
+        directory.resolve("web.json"),
+        """
+        {"service": {"name": "web", "check": {"ttl": "30s", "name": "%s", "notes": "a\\n%s"}}}
+        """
+            .formatted("n".repeat(300), "x".repeat(5000)));
+    var check = load("services_dir: " + directory).get(0).checks().get(0);
+    assertThat(check.name()).hasSize(255).endsWith("n...");
+    assertThat(check.options().notes()).hasSize(2048).startsWith("a\nx").endsWith("x...");
   }
 
   @Test

@@ -22,6 +22,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.FreeText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -51,9 +52,9 @@ public final class Publication {
   private static final Setting<String> MESSAGE =
       Setting.option(
           "--message",
-          ValueTypes.text("TEXT"),
+          ValueTypes.freeText("TEXT"),
           null,
-          "the reason, for config history; short form: -m");
+          "the reason, whose first line config history shows; short form: -m");
 
   /** Lets an import replace newer values. */
   static final Setting<Boolean> FORCE =
@@ -225,10 +226,6 @@ public final class Publication {
   /** Checks that the options fit together, and returns whether to publish in turns. */
   private static boolean checkOptions(Invocation invocation) {
     boolean isRolling = invocation.value(RollingPublication.ROLLING);
-    if (invocation.given(MESSAGE).orElse("").length() > Authorship.MAX_LENGTH) {
-      throw new UsageException(
-          "--message has more than %d characters; shorten it".formatted(Authorship.MAX_LENGTH));
-    }
     for (Setting<?> option :
         List.of(NodeResults.TIMEOUT, NodeResults.WAIT_FOR, NodeResults.NODES, NodeResults.TAG)) {
       boolean isUsed =
@@ -329,7 +326,13 @@ public final class Publication {
 
   /** Adds who publishes and why. If somebody has given a reason, says where it will be missing. */
   private Update withAuthor(Update signed, Set<String> earlier) {
-    String message = invocation.given(MESSAGE).orElse("");
+    String subject = FreeText.firstLine(invocation.given(MESSAGE).orElse("")).strip();
+    String message = FreeText.truncate(subject, Authorship.MAX_LENGTH);
+    if (!message.equals(subject)) {
+      invocation.warn(
+          "the history keeps only the first %d characters of the message"
+              .formatted(Authorship.MAX_LENGTH));
+    }
     Update update = signed.with(new Authorship(Invocation.user() + "@" + fleet.self(), message));
     if (message.isEmpty()) {
       return update;

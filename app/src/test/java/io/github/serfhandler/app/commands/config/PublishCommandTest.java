@@ -28,12 +28,15 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests {@code config publish} and {@code config delete} with a fake agent. */
 class PublishCommandTest {
@@ -291,6 +294,43 @@ class PublishCommandTest {
     Run run = Run.of("config", "publish", "shop", "db", changed.toString(), fleet.option(), conf());
     assertThat(run.err()).contains("numbers have other digits than in version 7: id.");
     assertThat(run.out()).startsWith("published shop/db version 8 (");
+  }
+
+  static Stream<Arguments> messages() {
+    return Stream.of(
+        Arguments.of("Subject\n\n" + "A body line.\n".repeat(500), "Subject"),
+        Arguments.of("\r\n  Subject\r\nBody", "Subject"),
+        Arguments.of("a\tb", "a b"),
+        Arguments.of("\u267b\ufe0f Refactor \ud83d\ude80", "\u267b Refactor \ud83d\ude80"),
+        Arguments.of("\u200f\u05e9\u05dc\u05d5\u05dd", "\u05e9\u05dc\u05d5\u05dd"),
+        Arguments.of("", ""),
+        Arguments.of(" \n", ""),
+        Arguments.of("- item", "- item"),
+        Arguments.of("--wip--", "--wip--"),
+        Arguments.of("--wait is the default now", "--wait is the default now"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("messages")
+  void keepsTheFirstLineOfAnyMessage(String message, String kept) throws IOException {
+    fleet.holds("node1", 1).holds("node2", 1).holds("node10", 1);
+    var unused = publish("-m", message).assertDone();
+    assertThat(FakeFleet.message(fleet.event()).update().authorship().message()).isEqualTo(kept);
+  }
+
+  @Test
+  void truncatesALongMessageWithAWarning() throws IOException {
+    fleet.holds("node1", 1).holds("node2", 1).holds("node10", 1);
+    Run run = publish("-m", "y".repeat(1000));
+    assertThat(run.status()).isZero();
+    assertThat(run.err()).contains("only the first 200 characters");
+    assertThat(FakeFleet.message(fleet.event()).update().authorship().message())
+        .isEqualTo("y".repeat(197) + "...");
+  }
+
+  @Test
+  void doesNotTakeAnOptionForTheMessage() throws IOException {
+    publish("-m", "--dry-run").assertFailed(2, "--message needs a value");
   }
 
   @Test

@@ -157,6 +157,5 @@ class SetCommandTest {
         FakeFleet.message(fleet.queries("config_updated").get(0)).update().authorship();
     assertThat(sent.by()).endsWith("@node1");
     assertThat(sent.message()).isEmpty();
-    set("db", "port=1", "-m", "y".repeat(201)).assertFailed(2, "more than 200 characters");
   }
 }
