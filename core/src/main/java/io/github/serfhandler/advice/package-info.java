@@ -11,6 +11,7 @@
  *   <li>A document: {@link io.github.serfhandler.advice.JsonMistakes}, {@link
  *       io.github.serfhandler.advice.YamlMistakes} and, if it is valid but ambiguous, {@link
  *       io.github.serfhandler.advice.YamlNotes}.
+ *   <li>A file for another tool: {@link io.github.serfhandler.advice.ForeignFile}.
  * </ul>
  */
 @NullMarked

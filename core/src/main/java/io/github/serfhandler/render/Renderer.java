@@ -66,6 +66,14 @@ public interface Renderer {
   }
 
   /**
+   * Returns what is suspicious about the further input that was read last, for example a template
+   * for another tool; one line each. Thread-safe.
+   */
+  default List<String> inputWarnings() {
+    return List.of();
+  }
+
+  /**
    * Returns whether further input, for example a template, has changed since it was read.
    * Thread-safe.
    */

@@ -1,5 +1,6 @@
 package io.github.serfhandler.template;
 
+import io.github.serfhandler.advice.ForeignFile;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.PublishedConfig;
@@ -24,6 +25,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -64,6 +66,9 @@ final class ParsedTemplate {
 
   /** What was read from the files. */
   private final StringBuilder source = new StringBuilder();
+
+  /** The same by file, to recognise the syntax of another tool. */
+  private final Map<Path, String> texts = new HashMap<>();
 
   private boolean secret;
 
@@ -111,8 +116,13 @@ final class ParsedTemplate {
           throw new LoaderException(null, file + " is not a regular file of at most 1 MiB");
         }
         String text = WrittenText.withUnixLines(WrittenText.decode(Files.readAllBytes(file)));
+        Optional<String> placeholder = ForeignFile.unreadable(text);
+        if (placeholder.isPresent()) {
+          throw new LoaderException(null, file + " " + placeholder.get());
+        }
         source.append(text);
-        files.read(text);
+        texts.put(file, text);
+        files.read(file, text);
         secret |= text.contains("config(") || text.contains("keys(") || FileAccess.isPrivate(file);
         return new StringReader(text);
       } catch (WrittenText.EncodingException e) {
@@ -161,13 +171,15 @@ final class ParsedTemplate {
   /** Returns the error as one line: the file, the line in it if Pebble names it, and the cause. */
   private RenderException failure(Throwable problem) {
     Throwable root = problem;
+    Path file = path;
     String place = path.toString();
     for (Throwable cause = problem; cause != null; cause = cause.getCause()) {
       root = cause;
       if (cause instanceof PebbleException known
           && known.getLineNumber() != null
           && known.getLineNumber() > 0) {
-        place = path.resolveSibling(known.getFileName()) + ": line " + known.getLineNumber();
+        file = path.resolveSibling(known.getFileName());
+        place = file + ": line " + known.getLineNumber();
       }
     }
     String text = root.getMessage();
@@ -187,8 +199,16 @@ final class ParsedTemplate {
     if (!(root instanceof Functions.MissingConfigException)) {
       text = functions.withoutValues(text, source);
     }
+    Optional<String> foreign =
+        root instanceof RenderException || root instanceof StoreException
+            ? Optional.empty()
+            : ForeignFile.rejectedTemplate(texts.getOrDefault(file, ""));
     if (root instanceof AttributeNotFoundException) {
       text = text.replaceFirst(" of \\[[\\w.$]+] does", " does"); // Not the class in Java.
+    }
+    if (foreign.isPresent()) {
+      text = SafeText.shorten(text, MAX_ERROR / 2) + ". The file " + foreign.get();
+    } else if (root instanceof AttributeNotFoundException) {
       text += "; correct the name, or append | default(\"\") if the value is optional";
     } else if (!(root instanceof RenderException || root instanceof StoreException)) {
       text += "; correct the template";

@@ -1,7 +1,9 @@
 package io.github.serfhandler.template;
 
+import io.github.serfhandler.advice.ForeignFile;
 import io.github.serfhandler.util.FileFingerprint;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -11,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class TemplateFiles {
   private final Map<Path, FileFingerprint> files = new ConcurrentHashMap<>();
+  private final Map<Path, String> warnings = new ConcurrentHashMap<>();
   private volatile boolean readsDistances;
 
   /** Adds a file before it is read, also a missing one. */
@@ -19,7 +22,8 @@ final class TemplateFiles {
   }
 
   /** Notes what a file has. */
-  void read(String text) {
+  void read(Path file, String text) {
+    ForeignFile.acceptedTemplate(text).ifPresent(advice -> warnings.put(file, file + " " + advice));
     if (text.contains("nearest") || text.contains("distance")) {
       readsDistances = true;
     }
@@ -29,6 +33,11 @@ final class TemplateFiles {
   boolean areCurrent() {
     return files.entrySet().stream()
         .allMatch(file -> file.getValue().equals(FileFingerprint.of(file.getKey())));
+  }
+
+  /** Returns one line for each file that seems to be meant for another tool. */
+  List<String> warnings() {
+    return warnings.values().stream().sorted().toList();
   }
 
   /** Returns whether one of the files uses distances. */

@@ -8,6 +8,7 @@ import io.github.serfhandler.render.Renderer;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,7 @@ public final class TemplateRenderer implements Renderer {
   private final Duration timeout;
   private volatile @Nullable TemplateFiles last;
   private volatile Set<String> requested = Set.of();
+  private volatile List<String> warnings = List.of();
   private volatile boolean secret = true;
 
   /** For a template without configuration. */
@@ -57,7 +59,15 @@ public final class TemplateRenderer implements Renderer {
   public void prepare() {
     try (RenderTime time = new RenderTime(timeout)) {
       ParsedTemplate unused = parse(Snapshot.of(View.EMPTY), time);
+    } finally {
+      keepWarnings();
     }
+  }
+
+  /** Copies the warnings at the end, so that they do not vanish while the files are read again. */
+  private void keepWarnings() {
+    TemplateFiles files = last;
+    warnings = files == null ? List.of() : files.warnings();
   }
 
   private ParsedTemplate parse(Snapshot snapshot, RenderTime time) {
@@ -81,6 +91,8 @@ public final class TemplateRenderer implements Renderer {
     try (RenderTime time = new RenderTime(timeout)) {
       parsed = parse(snapshot, time);
       requested = Set.copyOf(parsed.render(out));
+    } finally {
+      keepWarnings();
     }
     // Also if this rendering did not get to the call: an existing file keeps its mode.
     secret = parsed.isSecret() || !config.used().isEmpty();
@@ -91,6 +103,11 @@ public final class TemplateRenderer implements Renderer {
   public boolean isStale() {
     TemplateFiles files = last;
     return files != null && !(files.areCurrent() && config.isCurrent());
+  }
+
+  @Override
+  public List<String> inputWarnings() {
+    return warnings;
   }
 
   @Override

@@ -40,6 +40,47 @@ class TemplateErrorsTest {
       delimiter = '§',
       quoteCharacter = '`',
       value = {
+        "{{ range service \"web\" }}{{ .Address }}{{ end }}§a template for consul-template",
+        "{{- key \"shop/db\" -}}§a template for consul-template",
+        "port {{getv \"/shop/port\"}}§a template for confd",
+        "host {{ .Values.host }}§a Go template",
+        "{% if true %}a{% elif false %}b{% endif %}§a Jinja template",
+        "# {{ ansible_managed }}§a Jinja template",
+        "{{ self | to_json }}§a Jinja template",
+        "$ANSIBLE_VAULT;1.1;AES256§ansible-vault decrypt",
+        "version https://git-lfs.github.com/spec/v1§git lfs pull",
+      })
+  void recognisesAFileForAnotherTool(String template, String advice) throws IOException {
+    TemplateRenderer renderer = renderer(template);
+    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.fleet()))
+        .isInstanceOf(RenderException.class)
+        .hasMessageContaining(advice);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"<%= @port %>", "[[ key \"a\" ]]", "a: ENC[AES256_GCM,data:eA==]"})
+  void copiesForeignTagsWithAWarning(String template) throws IOException {
+    TemplateRenderer renderer = renderer(template);
+    assertThat(Snapshots.text(renderer, Snapshots.fleet())).isEqualTo(template);
+    assertThat(renderer.inputWarnings()).singleElement().asString().contains("x.peb looks like");
+  }
+
+  @Test
+  void acceptsForeignTagsThatAreMeantAsOutput() throws IOException {
+    String output = "{{ .Name }} <%= name %>";
+    TemplateRenderer renderer = renderer("{% verbatim %}" + output + "{% endverbatim %}");
+    assertThat(Snapshots.text(renderer, Snapshots.fleet())).isEqualTo(output);
+    assertThat(renderer.inputWarnings()).isEmpty();
+    fails(
+        renderer("{% verbatim %}" + output + "{% endverbatim %}{{ 1 / 0 }}"),
+        "line 1: / by zero; correct the template");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '§',
+      quoteCharacter = '`',
+      value = {
         "{{ prodcuts() }}§line 2: Function or Macro [prodcuts] does not exist",
         "{{ self | jsn }}§line 2: Filter [jsn] does not exist",
         "{% fro x %}§line 2: Unexpected tag name \"fro\"",

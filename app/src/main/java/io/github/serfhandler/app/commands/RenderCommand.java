@@ -83,6 +83,7 @@ final class RenderCommand {
     for (FileSpec file : files) {
       try {
         List<String> diff = diff(FilePreview.of(file, snapshot, store));
+        file.renderer().inputWarnings().forEach(invocation::warn);
         changed += diff.isEmpty() ? 0 : 1;
         invocation.printDiff(diff);
       } catch (RenderException | StoreException e) {

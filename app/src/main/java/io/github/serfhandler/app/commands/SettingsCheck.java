@@ -43,9 +43,10 @@ final class SettingsCheck {
     found.addAll(unusableDirectory(settings));
     found.addAll(expiredCertificates(settings, Instant.now()));
     found.addAll(missingOwners(files));
+    files.forEach(file -> found.addAll(file.renderer().inputWarnings()));
     found.addAll(MissingPrograms.of(settings, System.getenv()));
     found.addAll(unknownNames(settings, files, configuration));
-    return found;
+    return found.stream().distinct().toList();
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.settings;
 
+import io.github.serfhandler.advice.ForeignFile;
 import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.advice.SuspectText;
 import io.github.serfhandler.app.settings.FormerNames.FormerName;
@@ -254,6 +255,7 @@ public final class SettingsLoader {
       if (fields.isEmpty()) {
         readFields("", SettingsFile.parts(text), name, new ArrayList<>());
       }
+      ForeignFile.rejectedData(text).ifPresent(advice -> problems.add(name + ": " + advice));
       found.sort(Comparator.comparingInt(LineError::line));
       found.forEach(
           problem -> problems.add(name + ":" + problem.line() + ": " + problem.message()));

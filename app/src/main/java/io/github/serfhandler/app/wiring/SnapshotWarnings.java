@@ -87,9 +87,22 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     return List.copyOf(warnings);
   }
 
-  /** Returns a note for each file that left out services in the last check. Thread-safe. */
+  /**
+   * Returns a note for each file that left out services in the last check, and a warning for each
+   * file whose template seems to be meant for another tool. Thread-safe.
+   */
   public List<Problem> omissions() {
-    return omissions;
+    List<Problem> found = new ArrayList<>(omissions);
+    for (FileSpec file : files) {
+      List<String> ofInput = file.renderer().inputWarnings();
+      if (!ofInput.isEmpty()) {
+        String place = SafeText.escape(file.path().toString());
+        found.add(
+            Problem.warning(Problem.Kind.FILE, place + " may be an unrendered template")
+                .because(SafeText.escape(Names.of(ofInput, "; ", 1))));
+      }
+    }
+    return found;
   }
 
   /** Returns only those about names in the settings. */
@@ -313,6 +326,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
       String place = SafeText.escape(file.path().toString());
       List<String> ofFile = file.renderer().warnings(snapshot);
       ofFile.forEach(warning -> warn("%s: %s", place, warning));
+      file.renderer().inputWarnings().forEach(text -> warn("%s", SafeText.escape(text)));
       if (!ofFile.isEmpty()) {
         omitted.add(
             Problem.of(Problem.Severity.NOTE, Problem.Kind.FILE, place + " may leave out services")

@@ -40,6 +40,15 @@ class SettingsFileTest {
   }
 
   @Test
+  void saysFirstThatAFileIsMeantForAnotherTool() throws IOException {
+    assertThat(problems("{\"node_name\": \"a\", \"bind\": \"10.0.0.1\"}").get(0))
+        .startsWith("conf.yml: looks like a configuration of the Serf agent;");
+    assertThat(problems("conf_dir: {{ directory }}\n").get(0))
+        .startsWith("conf.yml: looks like an unrendered template;");
+    assertThat(problems("[rpc]\naddr = \"a:1\"\n").get(0)).contains("TOML or INI");
+  }
+
+  @Test
   void readsNestedAndDottedKeysWithTheirLines() throws IOException {
     Settings settings =
         load(

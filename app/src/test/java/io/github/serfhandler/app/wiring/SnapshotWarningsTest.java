@@ -25,6 +25,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SnapshotWarningsTest {
+  @Test
+  void reportsATemplateForAnotherToolUntilItIsCorrected(@TempDir Path directory)
+      throws IOException {
+    Path template = Files.writeString(directory.resolve("app.conf.erb"), "port <%= @port %>\n");
+    Settings given = SettingsLoader.load(Map.of(), Map.of("--file", "template=" + template));
+    List<FileSpec> specs = FileSetting.specs(given);
+    SnapshotWarnings checked = new SnapshotWarnings(given, specs);
+    specs.forEach(spec -> spec.renderer().prepare());
+    assertThat(checked.omissions()).singleElement().asString().contains("ERB template");
+    Files.writeString(template, "port 80\n");
+    specs.forEach(spec -> spec.renderer().prepare());
+    assertThat(checked.omissions()).isEmpty();
+  }
+
   @TempDir Path temp;
 
   private static Member member(String name, String svc, String products) {
