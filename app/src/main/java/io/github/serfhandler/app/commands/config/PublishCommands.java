@@ -1,9 +1,6 @@
 package io.github.serfhandler.app.commands.config;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.github.serfhandler.advice.Nearest;
-import io.github.serfhandler.advice.SuspectText;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
@@ -18,7 +15,6 @@ import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonObject;
-import io.github.serfhandler.source.ValueFormat;
 import io.github.serfhandler.util.Names;
 import java.io.IOException;
 import java.io.InputStream;
@@ -106,23 +102,13 @@ final class PublishCommands {
   private static JsonObject read(String file, Invocation invocation) {
     String name = file.equals(STANDARD_INPUT) ? "standard input" : SafeText.escape(file);
     byte[] bytes = bytes(file, invocation);
-    int ending = Math.max(0, file.lastIndexOf('.'));
     try {
-      if (ValueFormat.ENDINGS.get(file.substring(ending)) == ValueFormat.YAML) {
-        return ValueFormat.YAML.parse(bytes, note -> invocation.warn(name + ": " + note));
-      }
-      return Update.readObject(bytes);
+      return InputFile.parse(file, bytes, note -> invocation.warn(name + ": " + note));
     } catch (RejectedException e) {
       if (bytes.length == 0 && invocation.argument(2).isEmpty()) {
         requireKey(invocation.arguments().get(0), invocation.arguments().get(1));
       }
-      // Not guessed: the error message of a program that has failed is YAML, too.
-      String hint =
-          e.reason().startsWith("not JSON: line 1, column 1:")
-                  && SuspectText.confusing(new String(bytes, ISO_8859_1), 0).isEmpty()
-              ? "; YAML must come from a file whose name ends in .yml or .yaml"
-              : "";
-      throw new FailedException(name + ": " + e.reason() + hint, e);
+      throw new FailedException(name + ": " + e.reason(), e);
     }
   }
 
