@@ -47,6 +47,15 @@ public interface SourceFeed extends EarlierListing.Feed {
   default void skipped(String name, String reason) {}
 
   /**
+   * Reports, in each listing, a file that looks like configuration in a place that yields no key.
+   * It explains in {@code status} why the source or a product has nothing.
+   *
+   * @param path relative to the root of the source, with slashes
+   * @param reason one line with the remedy
+   */
+  default void ignored(String path, String reason) {}
+
+  /**
    * Reports what may surprise somebody and is no problem. Logged once.
    *
    * @param text one line without any part of a value

@@ -112,6 +112,9 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
   /** As {@link SourceStatus#state}. */
   private volatile String state = "starting";
 
+  /** The files of the last listing that yield no key. */
+  private volatile IgnoredFiles ignored = new IgnoredFiles();
+
   /** Whether the store reports its changes now. */
   private volatile boolean isWatching;
 
@@ -246,6 +249,7 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
 
     private final Set<Key> present = new HashSet<>();
     private final Set<String> skipped = new HashSet<>();
+    private final IgnoredFiles ignoredFiles = new IgnoredFiles();
     private int changed;
 
     Feed(boolean listing) {
@@ -311,6 +315,11 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
       leftOut(name, reason, false);
     }
 
+    @Override
+    public void ignored(String path, String reason) {
+      ignoredFiles.add(path, reason);
+    }
+
     private void leftOut(String name, String reason, boolean isProblem) {
       if (skipped.size() < SourceLog.MAX_SUBJECTS) {
         skipped.add(name);
@@ -337,6 +346,7 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
   }
 
   private void end(SourceListing listing, Feed feed) throws InterruptedException {
+    ignored = feed.ignoredFiles;
     if (listing.complete()) {
       deleteMissing(listing, feed);
       Set<String> names = new HashSet<>(feed.skipped);
@@ -383,6 +393,7 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
       missing.addAll(snapshot.retained());
     } else {
       missing.removeAll(retainLost(missing));
+      missing.removeAll(retainMoved(missing, feed));
     }
     compare(
         missing.stream().map(key -> SourceEntry.deleted(key, listing.revision())).toList(), feed);
@@ -415,6 +426,23 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
               .formatted(lost.size(), before));
     }
     return lost;
+  }
+
+  /**
+   * With {@link DeletePolicy#ON}, retains and returns the missing keys whose product has no key
+   * left, and whose file is now in a place where it is not read.
+   */
+  private Set<Key> retainMoved(Set<Key> missing, Feed feed) {
+    if (settings.deletes() != DeletePolicy.ON || missing.isEmpty()) {
+      return Set.of();
+    }
+    Set<String> products = feed.present.stream().map(Key::product).collect(Collectors.toSet());
+    Set<Key> moved =
+        missing.stream()
+            .filter(key -> !products.contains(key.product()) && feed.ignoredFiles.hasFileOf(key))
+            .collect(Collectors.toSet());
+    moved.forEach(snapshot::retain);
+    return moved;
   }
 
   private static String keys(int count) {
@@ -706,7 +734,7 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
   /** Returns what is wrong with the store, or with what it has. Does not wait for the disk. */
   List<Problem> problems() {
     Set<Key> lost = settings.deletes() == DeletePolicy.ON ? snapshot.retained() : Set.of();
-    List<Problem> found = new ArrayList<>(log.problems(snapshot::keys, lost));
+    List<Problem> found = new ArrayList<>(log.problems(snapshot::keys, lost, ignored.describe()));
     found.addAll(checkout.problems());
     String now = state;
     if (now.startsWith(Sources.FAILING)) {
@@ -717,6 +745,11 @@ final class SourceFollower implements Replica.Listener, RolloutQueue.Owner {
                       .replace("the " + source.name() + " cannot be read: ", "")));
     }
     return found;
+  }
+
+  /** Returns a note for each of these products whose files yield no key. */
+  List<Problem> ignoredFiles(Set<String> products) {
+    return ignored.problems(source.name(), products);
   }
 
   private void count(String counter) {

@@ -130,8 +130,9 @@ final class SourceLog {
    *
    * @param keys the keys that the source has
    * @param lost keys that were gone at once, and that the nodes keep
+   * @param ignored the files that yield no key, with the reasons; may be empty
    */
-  synchronized List<Problem> problems(Supplier<Set<Key>> keys, Set<Key> lost) {
+  synchronized List<Problem> problems(Supplier<Set<Key>> keys, Set<Key> lost, String ignored) {
     List<Problem> found = new ArrayList<>(0);
     SortedMap<String, LeftOut> wrong = new TreeMap<>(leftOut);
     wrong.values().removeIf(one -> !one.isProblem);
@@ -154,12 +155,16 @@ final class SourceLog {
     if (!lost.isEmpty()) {
       found.add(
           Problem.warning(Kind.CONFIG, source + " has lost many keys at once")
-              .because("the nodes keep " + Names.of(new TreeSet<>(lost)))
+              .because(
+                  "the nodes keep "
+                      + Names.of(new TreeSet<>(lost))
+                      + (ignored.isEmpty() ? "" : "; not read: " + ignored))
               .fix(
                   "bring them back: is it mounted, or was a folder renamed? If the deletion is intended, start once with --deletes=all, or use: serf-handler config delete"));
     } else if (empty != null) {
       found.add(
-          Problem.warning(Kind.CONFIG, source + " has no configuration").because(Sources.KEY_RULE));
+          Problem.warning(Kind.CONFIG, source + " has no configuration")
+              .because(ignored.isEmpty() ? Sources.KEY_RULE : ignored));
     }
     if (!others.isEmpty()) {
       found.add(

@@ -144,6 +144,7 @@ public final class Sources implements FollowListener, AutoCloseable {
   public List<Problem> problems() {
     List<Problem> found = new ArrayList<>();
     followers.forEach(follower -> found.addAll(follower.problems()));
+    followers.forEach(follower -> found.addAll(follower.ignoredFiles(products)));
     unknownProducts.forEach(
         (product, hint) -> {
           if (!hint.isEmpty()) { // Others may get nodes later, or are folders of other programs.

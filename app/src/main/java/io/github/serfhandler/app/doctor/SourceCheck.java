@@ -34,6 +34,9 @@ final class SourceCheck implements SourceFeed {
   /** What is no key, with the reason. */
   private final List<String> others = new ArrayList<>();
 
+  /** The files that explain why there is no key, with the reason. */
+  private final List<String> ignored = new ArrayList<>();
+
   private final Set<String> products = new TreeSet<>();
 
   /** Keys whose files were changed just now. */
@@ -89,7 +92,8 @@ final class SourceCheck implements SourceFeed {
         .filter(git -> !git.problem().isEmpty())
         .ifPresent(
             git -> found.warn(SUBJECT, store + " is out of date: " + git.problem(), git.remedy()));
-    String notRead = others.isEmpty() ? "" : "; not read: " + Names.of(others, "; ", MAX_LISTED);
+    List<String> shown = keys == 0 && others.isEmpty() ? ignored : others;
+    String notRead = shown.isEmpty() ? "" : "; not read: " + Names.of(shown, "; ", MAX_LISTED);
     String keysFound =
         "%s: %d %s%s%s".formatted(store, keys, keys == 1 ? "key" : "keys", git(), notRead);
     List<String> names = List.copyOf(known);
@@ -168,6 +172,11 @@ final class SourceCheck implements SourceFeed {
   @Override
   public void checkout(Checkout found) {
     checkout = Optional.of(found);
+  }
+
+  @Override
+  public void ignored(String path, String reason) {
+    ignored.add(path + ": " + reason);
   }
 
   @Override

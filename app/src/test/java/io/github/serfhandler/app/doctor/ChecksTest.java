@@ -637,7 +637,8 @@ class ChecksTest {
     Files.createDirectories(file.getParent());
     Files.writeString(file, "a: 1");
     assertThat(checked(directory, Set.of()))
-        .startsWith("warn watch: directory " + directory + ": no configuration found - ")
+        .startsWith("warn watch: directory " + directory + ": no configuration found; ")
+        .contains("not read: config/shop/db.yml: nested too deeply")
         .contains("files must be named PRODUCT/KEY.json");
     assertThat(checked(directory.resolve("config"), Set.of()))
         .startsWith("ok watch: ")

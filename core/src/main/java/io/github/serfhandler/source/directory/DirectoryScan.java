@@ -65,7 +65,7 @@ final class DirectoryScan {
   private static final String RULE = "files must be named PRODUCT/KEY.json, .yml or .yaml";
 
   /** Endings of configuration that other programs read. */
-  private static final Set<String> OTHER_FORMATS =
+  static final Set<String> OTHER_FORMATS =
       Set.of(
           ".cfg",
           ".conf",
@@ -132,6 +132,9 @@ final class DirectoryScan {
   /** The products whose files are unknown, with the reason. */
   final SortedMap<String, String> unreadable = new TreeMap<>();
 
+  /** The directories of the root that have no file of a key. */
+  final List<Path> withoutKeys = new ArrayList<>();
+
   /** What is known from the last scan. */
   interface Known {
     /** Returns whether the key was there. */
@@ -163,6 +166,7 @@ final class DirectoryScan {
     try {
       this.root = Directories.real(root);
     } catch (IOException e) {
+      requireCheckedOut(root);
       throw unreadable(root, e);
     }
   }
@@ -201,7 +205,20 @@ final class DirectoryScan {
     }
     folders.forgetOthers();
     products.forEach((product, files) -> files.forEach(file -> scan.add(product, file, known)));
+    if (scan.items.isEmpty()) {
+      requireCheckedOut(root);
+      if (!Files.isExecutable(scan.root)) { // Its names can be listed, but nothing can be opened.
+        throw unreadable(root, new AccessDeniedException(root.toString()));
+      }
+    }
     return scan;
+  }
+
+  private static void requireCheckedOut(Path root) throws SourceException {
+    Optional<String> reason = MissingCheckout.ofRoot(root);
+    if (reason.isPresent()) {
+      throw new SourceException("the directory " + root + " cannot be read: it " + reason.get());
+    }
   }
 
   /** Whether an entry of the root can be a product, or should be in one. */
@@ -237,6 +254,11 @@ final class DirectoryScan {
       List<Path> files = folders.list(target(entry), file -> isKey(entry, file, below), maxKeys);
       if (!files.isEmpty()) { // Else it is no product, but for example the folder of a program.
         below.forEach(this::lookDeeper);
+      } else {
+        withoutKeys.add(entry);
+        if (NameRules.isLegal(name(entry))) {
+          MissingCheckout.of(entry).ifPresent(reason -> unreadable.put(name(entry), reason));
+        }
       }
       if (folders.isUnchanged()) {
         unchanged.add(name(entry));

@@ -54,6 +54,7 @@ public final class DirectorySource implements ConfigSource {
   private final LongSupplier nanoTime;
   private final FolderNames folders;
   private final FolderWatch watch = new FolderWatch();
+  private final UnreadFiles unread = new UnreadFiles();
   private final GitCheckout git;
   private final Map<Key, FileState> files = new ConcurrentHashMap<>();
 
@@ -158,6 +159,7 @@ public final class DirectorySource implements ConfigSource {
               .formatted(Names.of(scan.tooDeep)));
     }
     scan.unreadable.forEach(feed::unreadable);
+    explainMissingKeys(scan, now, feed);
     List<FileState> quiet = new ArrayList<>();
     boolean isWaiting = false;
     for (Item item : scan.items.values()) {
@@ -195,6 +197,28 @@ public final class DirectorySource implements ConfigSource {
       watch.add(folders.remembered());
     }
     return isComplete ? SourceListing.COMPLETE : SourceListing.INCOMPLETE;
+  }
+
+  /** Reports the files that look like configuration in places that yield no key. */
+  private void explainMissingKeys(DirectoryScan scan, long now, SourceFeed feed) {
+    Set<String> withValues = new HashSet<>();
+    for (Item item : scan.items.values()) {
+      if (item.fingerprint().size() != 0 || !item.problem().isEmpty()) {
+        withValues.add(item.key().product());
+      }
+    }
+    scan.skipped.forEach(
+        (path, reason) -> {
+          if (!withValues.contains(path.split("/", 2)[0])) {
+            feed.ignored(path, reason);
+          }
+        });
+    for (Item item : scan.items.values()) {
+      if (!withValues.contains(item.key().product())) {
+        feed.ignored(item.key().toString(), "the file is empty; write a JSON object or YAML");
+      }
+    }
+    unread.in(scan.withoutKeys, now).forEach(feed::ignored);
   }
 
   /** Waits while a large tree does not change, since listing 10,000 files takes some 50 ms. */

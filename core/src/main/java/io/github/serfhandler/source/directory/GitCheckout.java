@@ -201,7 +201,7 @@ final class GitCheckout {
   }
 
   /** Returns the start of a command that people can run. */
-  private static String git(Path top) {
+  static String git(Path top) {
     String git = "git -C " + top + " ";
     try {
       int owner = (int) Files.getAttribute(top, "unix:uid");
