@@ -9,6 +9,7 @@ import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.LocalPublisher;
 import io.github.serfhandler.config.NodeMetadata;
+import io.github.serfhandler.config.PlainPair;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;

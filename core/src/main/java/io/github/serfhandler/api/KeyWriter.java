@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.LocalPublisher;
+import io.github.serfhandler.config.PlainPair;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.TooLongException;
 import io.github.serfhandler.config.Update;

@@ -1,8 +1,7 @@
-package io.github.serfhandler.api;
+package io.github.serfhandler.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.github.serfhandler.config.Key;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -14,9 +13,10 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * A key-value pair of Consul's clients whose name is not {@code PRODUCT/KEY}, with any bytes as its
- * value. It is kept as configuration of the node's product, under a key with the hash of its name:
- * so the name never reaches a file name or a message. Immutable.
+ * A key-value pair of Consul's KV API, with any name and any bytes as its value. Immutable.
+ *
+ * <p>Unless {@link KvMapping} maps it to ordinary configuration, a pair is stored under a key that
+ * contains the hash of its name, so that the name never becomes a file name.
  *
  * <pre>{@code
  * shop/kv.3b1c…: {"key": "fabio/config", "text": "route add …", "flags": "42"}
@@ -25,31 +25,32 @@ import java.util.regex.Pattern;
  * @param flags a number of 64 bits without a sign
  */
 @SuppressWarnings("ArrayRecordComponent") // Pairs are never compared.
-record PlainPair(String name, byte[] value, long flags) {
+public record PlainPair(String name, byte[] value, long flags) {
   /** The longest name, in characters; all names are in memory. */
-  static final int MAX_NAME = 512;
+  public static final int MAX_NAME = 512;
 
   private static final String PREFIX = "kv.";
   private static final int HASH_BYTES = 16;
   private static final Pattern KEY = Pattern.compile("kv\\.[0-9a-f]{32}");
 
   /** Returns the key under which a product keeps a name. */
-  static Key key(String product, String name) {
+  public static Key key(String product, String name) {
     return new Key(
         product, PREFIX + HexFormat.of().formatHex(Sha256.of(name.getBytes(UTF_8)), 0, HASH_BYTES));
   }
 
   /** Returns whether a key has the form of {@link #key}. */
-  static boolean isKey(Key key) {
+  public static boolean isKey(Key key) {
     return KEY.matcher(key.name()).matches();
   }
 
-  static boolean isName(String name) {
+  /** Returns whether a pair can have this name. */
+  public static boolean isName(String name) {
     return !name.isEmpty() && !name.startsWith("/") && name.length() <= MAX_NAME;
   }
 
   /** Returns what {@link #of} reads. */
-  JsonObject content() {
+  public JsonObject content() {
     JsonObject.Builder content = JsonObject.builder().put("key", name);
     String text = new String(value, UTF_8);
     if (Arrays.equals(text.getBytes(UTF_8), value)) {
@@ -63,7 +64,7 @@ record PlainPair(String name, byte[] value, long flags) {
   }
 
   /** Reads the content of a key; empty if somebody has published something else there. */
-  static Optional<PlainPair> of(Key key, JsonObject content) {
+  public static Optional<PlainPair> of(Key key, JsonObject content) {
     try {
       String name = content.required("key").asText();
       byte[] value =
