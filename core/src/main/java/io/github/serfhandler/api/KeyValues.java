@@ -7,6 +7,7 @@ import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KvMapping;
 import io.github.serfhandler.config.LocalPublisher;
 import io.github.serfhandler.config.NodeMetadata;
 import io.github.serfhandler.config.PlainPair;
@@ -28,6 +29,7 @@ import io.github.serfhandler.util.Utf8Buffer;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
+import java.nio.file.Files;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,6 +40,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -79,7 +82,7 @@ final class KeyValues implements AutoCloseable {
   private static final String OWN_PRODUCTS = "products";
 
   /** Each key also has a name that begins with this. */
-  private static final String PREFIX = "config/";
+  private static final String PREFIX = KvMapping.ALIAS_FOLDER;
 
   /** The part of the data that shows all keys, and the one with those of the own products. */
   private static final String ALL = "/";
@@ -206,14 +209,33 @@ final class KeyValues implements AutoCloseable {
     }
   }
 
-  /** Returns the configuration that a name stands for; empty for that of a {@link PlainPair}. */
-  Optional<Key> configuration(String path) {
-    try {
-      return Optional.of(Key.parse(path))
-          .filter(key -> products == null || isProduct(key.product()));
-    } catch (RejectedException e) {
-      return Optional.empty();
-    }
+  /** Returns the configuration that a name of the form {@code [config/]PRODUCT/KEY} denotes. */
+  Optional<Key> configuration(String name) {
+    return KvMapping.configurationKey(name)
+        .filter(key -> products == null || isProduct(key.product()));
+  }
+
+  /** Returns the key that clients see under a name. */
+  Optional<Key> find(String name) {
+    return Optional.ofNullable(pairs.read(ALL).data().get(name)).map(Pair::key);
+  }
+
+  /**
+   * Returns where a pair is written.
+   *
+   * @throws RejectedException as {@link KvMapping#of} does
+   */
+  KvMapping mapping(PlainPair pair) {
+    Set<String> targets = new TreeSet<>(Objects.requireNonNullElse(ownProducts, Set.<String>of()));
+    // The publisher rejects a product that this node does not keep.
+    configuration(pair.name()).ifPresent(key -> targets.add(key.product()));
+    find(pair.name()).ifPresent(key -> targets.add(key.product()));
+    String product = defaultProduct;
+    return KvMapping.of(
+        pair,
+        isOwn(product) ? product : "",
+        targets,
+        key -> Files.exists(key.file(store.folder())));
   }
 
   private boolean isProduct(String name) {
@@ -386,18 +408,22 @@ final class KeyValues implements AutoCloseable {
     found.sort(
         Comparator.comparing((Pair pair) -> !pair.key().product().equals(first))
             .thenComparing(Pair::key));
+    Map<String, Pair> configuration = new HashMap<>();
     for (Pair pair : found) {
       String name = plainName(pair);
       if (name.isEmpty()) {
-        all.put(pair.key().toString(), pair);
-        all.put(PREFIX + pair.key(), pair);
-      } else {
-        names.put(pair.key(), name);
-        if (isOwn(pair.key().product()) && configuration(path(name)).isEmpty()) {
-          all.putIfAbsent(name, pair);
-        }
+        configuration.put(pair.key().toString(), pair);
+        continue;
+      }
+      names.put(pair.key(), name);
+      if (KvMapping.folderProduct(name, List.of(pair.key().product())).isPresent()) {
+        all.put(name, pair);
+      } else if (isOwn(pair.key().product())) {
+        all.putIfAbsent(name, pair);
       }
     }
+    all.putAll(configuration);
+    configuration.forEach((name, pair) -> all.putIfAbsent(PREFIX + name, pair));
     plainNames = names;
     Map<String, Object> parts = new HashMap<>(all);
     parts.put(ALL, all);
@@ -434,12 +460,6 @@ final class KeyValues implements AutoCloseable {
     return request.path().substring(PATH.length());
   }
 
-  /** Returns the name of configuration as {@code PRODUCT/KEY}. */
-  static String path(String path) {
-    String name = path.startsWith(PREFIX) ? path.substring(PREFIX.length()) : path;
-    return name.indexOf('/') < 0 ? path : name; // A product can be called config, too.
-  }
-
   /** Answers {@code GET /v1/kv/KEY}. */
   private CompletionStage<ServerResponse> get(ServerRequest request) {
     BlockingQuery wait = BlockingQuery.of(request);
@@ -458,7 +478,8 @@ final class KeyValues implements AutoCloseable {
     if (showsKeys
         && slash > 0
         && isProduct(name.substring(0, slash))
-        && !isReadable(name.substring(0, slash), sender)) {
+        && !isReadable(name.substring(0, slash), sender)
+        && own(select(pairs.read(ALL).data(), key, many)).isEmpty()) {
       throw new HttpException(
           403,
           "without api.token, the API only shows the configuration of this node's products; set"
@@ -472,10 +493,14 @@ final class KeyValues implements AutoCloseable {
             many ? bulkReader : reader);
   }
 
+  private static SortedMap<String, Pair> select(
+      SortedMap<String, Pair> all, String key, boolean many) {
+    return all.subMap(key, key + (many ? Character.MAX_VALUE : '\0'));
+  }
+
   private ServerResponse answer(
       ServerRequest request, String key, boolean many, SortedMap<String, Pair> all, long now) {
-    SortedMap<String, Pair> found =
-        many ? all.subMap(key, key + Character.MAX_VALUE) : all.subMap(key, key + '\0');
+    SortedMap<String, Pair> found = select(all, key, many);
     SortedMap<String, Pair> shown = request.sender().allowed() ? found : own(found);
     requireReadable(request.sender(), key, many, shown);
     Map<String, String> headers = ConsulApi.headers(now);

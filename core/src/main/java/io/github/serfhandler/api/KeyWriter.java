@@ -3,6 +3,7 @@ package io.github.serfhandler.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KvMapping;
 import io.github.serfhandler.config.LocalPublisher;
 import io.github.serfhandler.config.PlainPair;
 import io.github.serfhandler.config.RejectedException;
@@ -54,21 +55,11 @@ final class KeyWriter implements AutoCloseable {
     requireSupported(request);
     String name = KeyValues.name(request);
     long flags = flags(request);
-    Optional<Key> configuration = keys.configuration(KeyValues.path(name));
-    if (configuration.isEmpty()) {
-      JsonObject content = new PlainPair(name, request.body(), flags).content();
-      return write(List.of(plainKey(name)), Optional.of(content), condition(request, name));
-    }
-    Key key = configuration.get();
-    if (flags != 0) {
-      throw new HttpException(
-          400,
-          "flags are not kept for the configuration of a product; write them into the JSON object");
-    }
-    Predicate<Optional<Version>> condition = condition(request, key.toString());
-    JsonObject value = value(key, request.body());
+    KvMapping mapping = mapping(new PlainPair(name, request.body(), flags));
+    Predicate<Optional<Version>> condition = condition(request, name);
+    JsonObject value = mapping.content();
     return write(
-        List.of(key),
+        List.of(mapping.key()),
         Optional.of(value.without(Update.VERSION_MEMBER)),
         newest -> {
           requireBase(value, newest);
@@ -76,15 +67,14 @@ final class KeyWriter implements AutoCloseable {
         });
   }
 
-  private static JsonObject value(Key key, byte[] body) {
+  private KvMapping mapping(PlainPair pair) {
+    if (keys.configuration(pair.name()).isEmpty()) {
+      Key unused = plainKey(pair.name()); // Fails with 503 while the node has no product.
+    }
     try {
-      return Update.readObject(body);
+      return keys.mapping(pair);
     } catch (RejectedException e) {
-      String remedy =
-          e.reason().contains("JSON")
-              ? ". Only JSON objects are published; send for example {\"value\": \"test\"}"
-              : "";
-      throw new HttpException(400, key + ": " + e.reason() + remedy);
+      throw new HttpException(400, e.reason());
     }
   }
 
@@ -105,16 +95,12 @@ final class KeyWriter implements AutoCloseable {
   CompletionStage<ServerResponse> delete(ServerRequest request) {
     requireSupported(request);
     String name = KeyValues.name(request);
-    String path = KeyValues.path(name);
     if (!request.query().containsKey("recurse")) {
-      Optional<Key> key = keys.configuration(path);
-      return write(
-          List.of(key.orElseGet(() -> plainKey(name))),
-          Optional.empty(),
-          condition(request, key.map(Key::toString).orElse(name)));
+      Key key = keys.find(name).or(() -> keys.configuration(name)).orElseGet(() -> plainKey(name));
+      return write(List.of(key), Optional.empty(), condition(request, name));
     }
     List<Key> all = keys.below(name);
-    if (path.indexOf('/') < 0 || name.equals("config/")) {
+    if (name.indexOf('/') < 0 || name.equals("config/")) {
       if (name.isEmpty() || !all.stream().allMatch(PlainPair::isKey)) {
         throw new HttpException(400, "name the product whose keys are deleted, as shop/");
       }

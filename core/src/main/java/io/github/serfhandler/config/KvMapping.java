@@ -24,7 +24,9 @@ import java.util.stream.Stream;
  * }</pre>
  *
  * <p>A name keeps its kind until it is deleted. An existing pair accepts any value, and existing
- * configuration accepts only JSON objects, so that a typing error cannot hide it from clients.
+ * configuration accepts only JSON objects, so that a typing error cannot hide it from clients. If
+ * both exist, the configuration has the name {@code PRODUCT/KEY}, and the pair has the name {@code
+ * config/PRODUCT/KEY}.
  *
  * @param content for configuration, the object as it was sent, including any {@code _version}
  */
@@ -61,10 +63,11 @@ public record KvMapping(Key key, JsonObject content) {
                 products.stream().sorted().map(product -> PlainPair.key(product, name)))
             .filter(exists)
             .findFirst();
-    if (stored.isPresent()) {
+    Optional<Key> key = configurationKey(name).filter(one -> products.contains(one.product()));
+    if (stored.isPresent()
+        && key.filter(one -> one.toString().equals(name)).filter(exists).isEmpty()) {
       return new KvMapping(stored.get(), pair.content());
     }
-    Optional<Key> key = configurationKey(name).filter(one -> products.contains(one.product()));
     if (key.isPresent()) {
       try {
         return new KvMapping(key.get(), configuration(pair));

@@ -2,13 +2,16 @@ package io.github.serfhandler.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Sha256;
+import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -28,6 +31,9 @@ import java.util.regex.Pattern;
 public record PlainPair(String name, byte[] value, long flags) {
   /** The longest name, in characters; all names are in memory. */
   public static final int MAX_NAME = 512;
+
+  /** JSON escapes can make a text six times as long; Base64 is used if a file has no room then. */
+  private static final int MAX_TEXT_BYTES = Update.MAX_FILE_BYTES - 4096;
 
   private static final String PREFIX = "kv.";
   private static final int HASH_BYTES = 16;
@@ -53,7 +59,8 @@ public record PlainPair(String name, byte[] value, long flags) {
   public JsonObject content() {
     JsonObject.Builder content = JsonObject.builder().put("key", name);
     String text = new String(value, UTF_8);
-    if (Arrays.equals(text.getBytes(UTF_8), value)) {
+    if (Arrays.equals(text.getBytes(UTF_8), value)
+        && JsonValue.of(text).canonical().length <= MAX_TEXT_BYTES) {
       content.put("text", text);
     } else {
       content.put("base64", Base64.getEncoder().encodeToString(value));
@@ -61,6 +68,26 @@ public record PlainPair(String name, byte[] value, long flags) {
     return flags == 0
         ? content.build()
         : content.put("flags", Long.toUnsignedString(flags)).build();
+  }
+
+  /**
+   * Returns the name of the pair that a key stores, or stored before its deletion. Empty for other
+   * keys, and if no version can be read.
+   */
+  public static Optional<String> name(ConfigStore store, Key key) throws InterruptedException {
+    try {
+      for (Entry entry : isKey(key) ? store.history(key) : List.<Entry>of()) {
+        if (!entry.version().deleted()) {
+          return store
+              .content(key, entry.version())
+              .flatMap(content -> of(key, content))
+              .map(PlainPair::name);
+        }
+      }
+      return Optional.empty();
+    } catch (StoreException | UncheckedIOException | RejectedException e) {
+      return Optional.empty(); // The state of the key shows that it cannot be read.
+    }
   }
 
   /** Reads the content of a key; empty if somebody has published something else there. */

@@ -38,6 +38,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Writes keys in the order in which Consul's clients do. */
 class KeyWriterTest {
@@ -208,6 +210,63 @@ class KeyWriterTest {
         .containsExactly("config/shop/db", "shop/a/b", "shop/db", "ä x/");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "config/",
+        "config/data",
+        "config/shop/",
+        "config/shop/data",
+        "config/shop,prod/data",
+        "config/shop/server.port",
+        "config/application/data",
+        "shop/",
+        "shop/WORKERS"
+      })
+  void keepsTextAndFlagsInTheFoldersOfAProduct(String name) throws Exception {
+    assertThat(put(name + "?cas=0&flags=7", "port: 80\n")).isEqualTo("true");
+    assertThat(send("GET", name + "?raw", "").body()).isEqualTo("port: 80\n");
+    assertThat(send("GET", name, "").body()).contains("\"Flags\":7,");
+    assertThat(put(name + "?cas=" + modifyIndex(name), "{'a':1}")).isEqualTo("true");
+    assertThat(send("GET", name + "?raw", "").body()).isEqualTo("{\"a\":1}");
+    assertThat(send("GET", "?keys", "").body()).isEqualTo("[\"" + name + "\"]");
+    assertThat(send("DELETE", name, "").body()).isEqualTo("true");
+    assertThat(send("GET", "?keys", "").body()).isEqualTo("[]");
+  }
+
+  @Test
+  void springsDocumentIsIndependentOfTheKeyData() throws Exception {
+    assertThat(put("shop/data", "{'a': 1}")).isEqualTo("true");
+    assertThat(put("config/shop/data", "b: 2")).isEqualTo("true");
+    assertThat(put("shop/data", "{'a': 3}")).isEqualTo("true");
+    assertThat(get("config/shop/data")).isEqualTo("b:2");
+    assertThat(send("DELETE", "config/shop/data", "").body()).isEqualTo("true");
+    assertThat(get("shop/data")).isEqualTo("{\"a\":3}");
+  }
+
+  @Test
+  void aPairStaysVisibleWhenAProductGetsTheNameOfItsFolder() throws Exception {
+    assertThat(put("config/mail/data", "a: 1")).isEqualTo("true");
+    keys.cluster(Set.of("shop", "mail", "config"), "shop");
+    assertThat(put("config/mail/data", "a: 2")).isEqualTo("true");
+    server.close();
+    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    server =
+        new HttpServer(new HttpServer.Options(anyPort, Optional.empty(), 100), new RecordingLog());
+    keys.addTo(server);
+    server.start();
+    assertThat(get("config/mail/data")).isEqualTo("a:2");
+    assertThat(send("GET", "config/mail/?recurse", "").statusCode()).isEqualTo(200);
+    assertThat(send("GET", "mail/db", "").statusCode()).isEqualTo(403);
+  }
+
+  @Test
+  void keepsTheLongestValueOfConsulAlsoIfJsonWouldEscapeIt() throws Exception {
+    String value = "\0".repeat(512 * 1024);
+    assertThat(put("blob", value)).isEqualTo("true");
+    assertThat(send("GET", "blob?raw", "").body().equals(value)).isTrue();
+  }
+
   @Test
   void aPlainPairHasAnyBytesAndOnlyItsOwnName() {
     byte[] bytes = {0, -1, 'a'};
@@ -229,12 +288,13 @@ class KeyWriterTest {
 
   @Test
   void saysWhatToSendInstead() throws Exception {
-    String object = "Only JSON objects are published; send for example {\"value\": \"test\"}\n";
+    String object = "send a JSON object without flags, or delete the key first\n";
+    assertThat(put("shop/db", "{}")).isEqualTo("true");
     assertThat(put("shop/db", "test")).startsWith("400 shop/db: not JSON").endsWith(object);
-    assertThat(put("shop/db", "'test'")).endsWith(object);
+    assertThat(put("config/shop/db", "'test'")).endsWith(object);
     assertThat(put("shop/db", "")).endsWith(object);
     assertThat(put("shop/db", "{'key': 'ENC[AES256_GCM,data:b'}"))
-        .isEqualTo("400 shop/db: /key has what SOPS has encrypted (run sops -d)\n");
+        .startsWith("400 shop/db: /key has what SOPS has encrypted (run sops -d)");
     assertThat(put("shop/db", "{'port': 1}"))
         .isEqualTo("400 shop/db is rejected: port is not allowed\n");
     assertThat(put("", "{}")).startsWith("400 Missing key name");
@@ -243,7 +303,7 @@ class KeyWriterTest {
     assertThat(put("blog/db", "{}"))
         .startsWith("400 blog/db is rejected: this node does not keep ")
         .contains("blog");
-    assertThat(put("shop/db?flags=42", "{}")).startsWith("400 flags are not kept");
+    assertThat(put("shop/db?flags=42", "{}")).startsWith("400 shop/db: flags are not kept");
     assertThat(put("shop/db?acquire=1", "{}")).startsWith("501 ");
     assertThat(put("shop/db?cas=x", "{}")).startsWith("400 Invalid cas");
     assertThat(put("shop/db", "{'a': '" + "1".repeat(Update.MAX_FILE_BYTES) + "'}"))
