@@ -10,7 +10,7 @@ import java.nio.file.Path;
  * @param product the product that it belongs to, a legal name
  * @param name the key within the product, a legal name
  */
-public record Key(String product, String name) implements Comparable<Key> {
+public record Key(String product, String name) implements Comparable<Key>, KeySelector {
   public Key {
     requireName("product", product);
     requireName("key", name);

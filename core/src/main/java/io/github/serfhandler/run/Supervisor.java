@@ -1,6 +1,7 @@
 package io.github.serfhandler.run;
 
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KeySelector;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.render.MissingInputException;
@@ -53,7 +54,7 @@ public final class Supervisor {
    * @param isOnce whether changes are ignored
    */
   public record Options(
-      List<Key> keys,
+      List<? extends KeySelector> keys,
       Optional<Set<ServiceName>> services,
       Optional<String> signal,
       Duration spread,
@@ -217,14 +218,12 @@ public final class Supervisor {
   private Duration slot(Optional<NodePlace> place) {
     return isInTurns(place)
         ? Duration.ZERO
-        : place
-            .flatMap(known -> known.slot(options.keys().get(0).product(), options.spread()))
-            .orElse(randomSlot);
+        : place.flatMap(known -> known.slot(files.product(), options.spread())).orElse(randomSlot);
   }
 
   private boolean isInTurns(Optional<NodePlace> place) {
     return place.isPresent()
-        && options.keys().stream().anyMatch(key -> place.get().turns().contains(key.toString()));
+        && files.keys().stream().anyMatch(key -> place.get().turns().contains(key.toString()));
   }
 
   /** Reports the end of the program; returns true if a rollout has brought other values since. */
@@ -243,7 +242,7 @@ public final class Supervisor {
             + (isOnTrial
                 ? "; waiting for the rollout to take the version back"
                 : " after a change; to go back: serf-handler config rollback "
-                    + options.keys().get(0)));
+                    + (options.keys().get(0) instanceof Key key ? key : "PRODUCT KEY")));
     tell(failure, /* isFailure= */ true);
     while (isOnTrial && !child.isEnding() && System.nanoTime() - endedAt < BLAME_NANOS) {
       child.await(POLL);

@@ -2,8 +2,9 @@ package io.github.serfhandler.run;
 
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;
-import io.github.serfhandler.config.ConfigRenderer;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KeySelector;
+import io.github.serfhandler.config.KvFolder;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.VisibleFile;
 import io.github.serfhandler.files.FileStore;
@@ -21,9 +22,12 @@ import java.net.InetAddress;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -36,25 +40,32 @@ import java.util.function.Predicate;
 final class ValueFiles {
   private static final int MAX_SERVICES_BYTES = 64 << 20;
 
+  /** How many versions of keys in folders fit into a {@link Report}. */
+  private static final int MAX_REPORTED_KEYS = 500;
+
   private final Path confDir;
   private final FileStore store;
-  private final List<Key> keys;
+  private final List<? extends KeySelector> selectors;
+  private final FolderIndex index;
   private final Predicate<ServiceName> isWanted;
   private final Consumer<String> log;
   private final Map<Path, FileFingerprint> known = new HashMap<>();
   private final Map<Key, VisibleFile> files = new HashMap<>();
+  private Map<KvFolder, SortedMap<Key, String>> folders = Map.of();
   private SortedMap<ServiceName, List<Instance>> services = new TreeMap<>();
+  private boolean isWarnedOfSize;
 
-  /** Creates it for keys of which the later ones override the earlier ones. */
+  /** Creates it for keys and folders, of which the later ones override the earlier ones. */
   ValueFiles(
       Path confDir,
       FileStore store,
-      List<Key> keys,
+      List<? extends KeySelector> selectors,
       Predicate<ServiceName> isWanted,
       Consumer<String> log) {
     this.confDir = confDir;
     this.store = store;
-    this.keys = keys;
+    this.selectors = selectors;
+    this.index = new FolderIndex(confDir, store, log);
     this.isWanted = isWanted;
     this.log = log;
   }
@@ -67,7 +78,8 @@ final class ValueFiles {
   boolean refresh() {
     boolean isChanged =
         ifChanged(confDir.resolve(new JsonRenderer().fileName()), this::readServices);
-    for (Key key : keys) {
+    isChanged |= refreshFolders();
+    for (Key key : keys()) {
       Path path = key.file(confDir);
       if (Files.exists(path.resolveSibling(""))
           && !Files.isExecutable(path.resolveSibling(""))) { // Else it looks missing.
@@ -76,6 +88,48 @@ final class ValueFiles {
       isChanged |= ifChanged(path, file -> files.put(key, VisibleFile.read(store, file, key)));
     }
     return isChanged;
+  }
+
+  private boolean refreshFolders() {
+    if (selectors.stream().noneMatch(KvFolder.class::isInstance) || !index.refresh()) {
+      return false;
+    }
+    Map<KvFolder, SortedMap<Key, String>> next = new HashMap<>();
+    for (KeySelector selector : selectors) {
+      if (selector instanceof KvFolder folder) {
+        next.put(folder, index.keys(folder));
+      }
+    }
+    boolean isChanged = !next.equals(folders);
+    folders = next;
+    Set<Key> keys = keys();
+    files.keySet().stream()
+        .filter(key -> !keys.contains(key))
+        .forEach(key -> known.remove(key.file(confDir)));
+    files.keySet().retainAll(keys);
+    return isChanged;
+  }
+
+  /** Returns the named keys and the present keys of the folders, in the order of the selectors. */
+  Set<Key> keys() {
+    Set<Key> keys = new LinkedHashSet<>();
+    for (KeySelector selector : selectors) {
+      if (selector instanceof Key key) {
+        keys.add(key);
+      } else if (selector instanceof KvFolder folder) {
+        keys.addAll(keysOf(folder).keySet());
+      }
+    }
+    return keys;
+  }
+
+  private SortedMap<Key, String> keysOf(KvFolder folder) {
+    return folders.getOrDefault(folder, Collections.emptySortedMap());
+  }
+
+  /** Returns the product of the first key; empty while there are only empty folders. */
+  String product() {
+    return keys().stream().findFirst().map(Key::product).orElse("");
   }
 
   private boolean ifChanged(Path file, Consumer<Path> reader) {
@@ -132,38 +186,55 @@ final class ValueFiles {
   /** Returns the number in the file of each key, see {@link Report#number}. */
   Map<String, Long> versions() {
     Map<String, Long> versions = new TreeMap<>();
-    keys.forEach(
-        key ->
-            versions.put(
-                key.toString(), files.containsKey(key) ? Report.number(files.get(key)) : -1));
+    for (Key key : keys()) {
+      if (versions.size() < MAX_REPORTED_KEYS || selectors.contains(key)) {
+        versions.put(key.toString(), files.containsKey(key) ? Report.number(files.get(key)) : -1);
+      } else if (!isWarnedOfSize) {
+        isWarnedOfSize = true;
+        log.accept(
+            "the folders have more than %d keys; --wait and --rolling do not wait for the program when the others change"
+                .formatted(MAX_REPORTED_KEYS));
+      }
+    }
     return versions;
   }
 
   /**
    * Returns the values.
    *
-   * @throws MissingInputException if this node does not have a key
+   * @throws MissingInputException if this node does not have a key, or any key of a folder
    * @throws RenderException if a file is not valid, or two members would have the same name
    */
   Values values() {
-    Map<String, String> config = new TreeMap<>();
-    for (Key key : keys) {
-      VisibleFile file = files.get(key);
-      if (file == null || !file.isPresent()) {
-        throw new MissingInputException(
-            "there is no %s in %s; publish it, or see: serf-handler config list"
-                .formatted(key, confDir));
+    MergedVariables config = new MergedVariables();
+    for (KeySelector selector : selectors) {
+      if (selector instanceof Key key) {
+        config.add(key, content(key));
+      } else if (selector instanceof KvFolder folder) {
+        if (keysOf(folder).isEmpty()) {
+          throw new MissingInputException(
+              "there are no keys below %s in %s; import them, or see: serf-handler config list"
+                  .formatted(folder, confDir));
+        }
+        config.add(FolderVariables.of(folder, keysOf(folder), this::content));
       }
-      JsonObject content =
-          file.update()
-              .flatMap(Update::content)
-              .orElseThrow(
-                  () ->
-                      new RenderException(
-                          "cannot use %s: %s; publish it again"
-                              .formatted(key.file(confDir), file.problem())));
-      config.putAll(ConfigRenderer.variables(key, content));
     }
-    return new Values(config, services);
+    return new Values(config.variables(), services);
+  }
+
+  private JsonObject content(Key key) {
+    VisibleFile file = files.get(key);
+    if (file == null || !file.isPresent()) {
+      throw new MissingInputException(
+          "there is no %1$s in %2$s; publish it, write %1$s/ for a folder of Consul's keys, or see: serf-handler config list"
+              .formatted(key, confDir));
+    }
+    return file.update()
+        .flatMap(Update::content)
+        .orElseThrow(
+            () ->
+                new RenderException(
+                    "cannot use %s: %s; publish it again"
+                        .formatted(key.file(confDir), file.problem())));
   }
 }

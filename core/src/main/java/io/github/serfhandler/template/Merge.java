@@ -1,11 +1,11 @@
 package io.github.serfhandler.template;
 
+import io.github.serfhandler.util.DeepMerge;
 import io.pebbletemplates.pebble.error.PebbleException;
 import io.pebbletemplates.pebble.extension.Filter;
 import io.pebbletemplates.pebble.extension.core.MergeFilter;
 import io.pebbletemplates.pebble.template.EvaluationContext;
 import io.pebbletemplates.pebble.template.PebbleTemplate;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -34,24 +34,12 @@ final class Merge implements Filter {
       return new MergeFilter().apply(input, given, self, context, line);
     }
     if (input instanceof Map<?, ?> base && given.get(ITEMS) instanceof Map<?, ?> over) {
-      return merged(base, over);
+      return DeepMerge.of(base, over);
     }
     throw new PebbleException(
         null,
         "merge with deep=true takes two maps; write default({}) after one that may be missing",
         line,
         self.getName());
-  }
-
-  private static Map<Object, @Nullable Object> merged(Map<?, ?> base, Map<?, ?> over) {
-    Map<Object, @Nullable Object> all = new LinkedHashMap<>(base);
-    over.forEach(
-        (name, value) ->
-            all.put(
-                name,
-                all.get(name) instanceof Map<?, ?> old && value instanceof Map<?, ?> next
-                    ? merged(old, next)
-                    : value));
-    return all;
   }
 }

@@ -11,6 +11,7 @@ import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KeySelector;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.render.RenderException;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** {@code run}: a program with configuration and services as variables. Stateless. */
@@ -103,7 +105,7 @@ final class RunCommand {
   }
 
   private static Supervisor.Options options(Invocation invocation) {
-    List<Key> keys = names(invocation, "KEY");
+    List<KeySelector> keys = names(invocation, "KEY", KeySelector::parse);
     for (Setting<?> option : List.of(SIGNAL, SPREAD)) {
       if (invocation.value(ONCE) && invocation.given(option).isPresent()) {
         throw new UsageException("--once and " + option + " exclude each other; leave out one");
@@ -136,8 +138,9 @@ final class RunCommand {
         invocation.value(ONCE));
   }
 
-  private static ServiceName service(String name, Key first) {
-    return ServiceName.parse(name.contains("/") ? name : first.product() + "/" + name)
+  private static ServiceName service(String name, KeySelector first) {
+    return ServiceName.parse(
+            !name.contains("/") && first instanceof Key key ? key.product() + "/" + name : name)
         .orElseThrow(
             () ->
                 new UsageException(
@@ -150,15 +153,23 @@ final class RunCommand {
    * @param what what follows the product, for messages
    */
   static List<Key> names(Invocation invocation, String what) {
+    return names(invocation, what, Key::parse);
+  }
+
+  private static <T> List<T> names(Invocation invocation, String what, Function<String, T> parser) {
     List<String> words = invocation.arguments().subList(0, invocation.arguments().indexOf("--"));
     if (words.size() == 2 && !String.join("", words).contains("/")) {
       words = List.of(String.join("/", words));
     }
     if (words.isEmpty() || !words.stream().allMatch(word -> word.contains("/"))) {
-      throw new UsageException("write PRODUCT/" + what + " before --, as shop/app");
+      throw new UsageException(
+          "write PRODUCT/"
+              + what
+              + " before --, as shop/app"
+              + (what.equals("KEY") ? ", or a folder of Consul's keys, as mail/" : ""));
     }
     try {
-      return words.stream().map(Key::parse).toList();
+      return words.stream().map(parser).toList();
     } catch (RejectedException e) {
       throw new UsageException(e.reason());
     }

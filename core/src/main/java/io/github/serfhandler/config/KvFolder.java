@@ -1,0 +1,28 @@
+package io.github.serfhandler.config;
+
+import io.github.serfhandler.client.SafeText;
+
+/**
+ * A folder of Consul's KV API: all keys whose names start with a prefix. Immutable.
+ *
+ * @param prefix ends with a slash, so that {@code mail/} does not contain {@code mail2/PORT}
+ */
+public record KvFolder(String prefix) implements KeySelector {
+  public KvFolder {
+    if (!prefix.endsWith("/") || !PlainPair.isName(prefix)) {
+      throw new RejectedException(
+          "%s is not a folder of keys; write it with a slash at the end and none at the start, as mail/"
+              .formatted(SafeText.quote(prefix)));
+    }
+  }
+
+  /** Returns whether this is {@code PRODUCT/} or {@code config/PRODUCT/}. */
+  public boolean isFolderOf(String product) {
+    return KvMapping.withoutAliasFolder(prefix).equals(product + "/");
+  }
+
+  @Override
+  public String toString() {
+    return SafeText.escape(prefix);
+  }
+}
