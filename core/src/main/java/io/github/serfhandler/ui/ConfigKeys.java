@@ -3,6 +3,8 @@ package io.github.serfhandler.ui;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Entry;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PlainPair;
 import io.github.serfhandler.config.SharedMetadata;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonArray;
@@ -26,11 +28,21 @@ import java.util.TreeSet;
 final class ConfigKeys {
   private static final int SECTIONS = 32;
 
-  /** A key as the page shows it. */
-  private record Row(String product, String name, long version, String time) {
+  /**
+   * A key as the page shows it.
+   *
+   * @param pairName the name in Consul's KV API; empty for ordinary configuration
+   */
+  private record Row(String product, String name, long version, String time, String pairName) {
     JsonArray json() {
-      return JsonArray.of(
-          JsonValue.of(product), JsonValue.of(name), JsonValue.of(version), JsonValue.of(time));
+      List<JsonValue> cells =
+          List.of(
+              JsonValue.of(product),
+              JsonValue.of(name),
+              JsonValue.of(version),
+              JsonValue.of(time),
+              JsonValue.of(pairName));
+      return JsonArray.of(cells.subList(0, cells.size() - (pairName.isEmpty() ? 1 : 0)));
     }
   }
 
@@ -43,6 +55,9 @@ final class ConfigKeys {
   record Found(Map<String, Section> sections, Map<String, String> changes) {}
 
   private Set<String> products = Set.of();
+
+  /** The names of the pairs that are shown. A key never gets another name. */
+  private Map<Key, String> pairNames = Map.of();
 
   /** Returns all keys after a refresh of the index; empty if nothing has changed. */
   Optional<Found> look(ConfigIndex index, ConfigIndex.Refreshed refreshed) {
@@ -82,7 +97,18 @@ final class ConfigKeys {
         : "was changed to version " + now.number();
   }
 
-  private static Map<String, Section> sections(ConfigIndex index) {
+  private String pairName(ConfigIndex index, Key key) {
+    String known = pairNames.get(key);
+    try {
+      return known != null ? known : PlainPair.name(index.store(), key).orElse("");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return "";
+    }
+  }
+
+  private Map<String, Section> sections(ConfigIndex index) {
+    Map<Key, String> names = new HashMap<>();
     List<List<Row>> rows = new ArrayList<>();
     for (int i = 0; i < SECTIONS; i++) {
       rows.add(new ArrayList<>());
@@ -94,11 +120,19 @@ final class ConfigKeys {
               (name, state) -> {
                 Entry newest = state.newest().orElse(null);
                 if (newest != null && !newest.version().deleted() && isShown(name)) {
+                  Key key = new Key(product, name);
+                  String pairName = pairName(index, key);
+                  if (!pairName.isEmpty()) {
+                    names.put(key, pairName);
+                  }
                   rows.get(Math.floorMod(name.hashCode(), SECTIONS))
-                      .add(new Row(product, name, newest.version().number(), newest.time()));
+                      .add(
+                          new Row(
+                              product, name, newest.version().number(), newest.time(), pairName));
                 }
               });
     }
+    pairNames = names;
     Map<String, Section> sections = new HashMap<>();
     for (int i = 0; i < SECTIONS; i++) {
       sections.put("keys" + i, Section.of(rows.get(i), Row::json));

@@ -17,8 +17,8 @@ export function Configuration({ shown }) {
   const problems = grouped(state.problems.filter(isOfKey), ({ about }) => about)
   const sorted = shown.map(key => ({ ...key, level: levelOf(problems.get(key.name) ?? []) })).sort(worstFirst)
   return html`<section class="config"><h2>Configuration <span class="count">${plural(shown.length, 'key')}</span></h2>
-    <ul class="rows card"><${First} of=${sorted} count=${MAX_ROWS} as=${({ name, product, key, version, time, level }) => html`<li><a href=${link('config', name)}>
-      <span class="name">${product}/<b>${key}</b>${level && html` <span class=${'state ' + level}><${Mark} of=${level}/>has a problem</span>`}</span>
+    <ul class="rows card"><${First} of=${sorted} count=${MAX_ROWS} as=${({ name, product, key, version, time, pairName, level }) => html`<li><a href=${link('config', name)}>
+      <span class="name">${product}${pairName ? ': ' : '/'}<b>${pairName ? safe(pairName) : key}</b>${level && html` <span class=${'state ' + level}><${Mark} of=${level}/>has a problem</span>`}</span>
       <span>version ${version}</span>
       <time title=${time}>${clock(time)}</time></a></li>`}/></ul>
   </section>`

@@ -69,7 +69,7 @@ function search(words) {
   return {
     nodes: [...state.nodes.values()].filter(node => matches(node.text)),
     services: state.services.filter(({ name, level }) => matches(`${name} ${level} ${isProblem(level) ? 'down failed problem' : ''}`.toLowerCase())),
-    config: state.keys.filter(({ name }) => matches(`${name} ${broken.has(name) ? 'problem' : ''}`.toLowerCase())),
+    config: state.keys.filter(({ name, pairName }) => matches(`${name} ${pairName} ${broken.has(name) ? 'problem' : ''}`.toLowerCase())),
     ...Object.fromEntries(['problems', 'changes', 'files', 'checks', 'stores'].map(section =>
       [section, state[section].filter(one => matches(Object.values(one).join(' ').toLowerCase()))])),
   }

@@ -15,7 +15,7 @@ export const state = {
   kept: [], // Instances that are in use although they are out of service or gone: [node, service]
   problems: [],
   changes: [],
-  keys: [], // of the configuration: { name, product, key, version, time }
+  keys: [], // of the configuration: { name, product, key, version, time, pairName }
   files: [],
   checks: [], // Those of this node.
   stores: [], // Followed by this node.
@@ -132,7 +132,7 @@ function update({ index, nodes, ...sections }) {
   if (state.process.page && sections.process && sections.process.page !== state.process.page) loadAgain()
   for (const [name, rows] of Object.entries(sections)) {
     if (name.startsWith('keys')) {
-      keySections.set(name, rows.map(([product, key, version, time]) => ({ name: `${product}/${key}`, product, key, version, time })))
+      keySections.set(name, rows.map(([product, key, version, time, pairName = '']) => ({ name: `${product}/${key}`, product, key, version, time, pairName })))
       delete sections[name]
       sections.keys = [] // Made below.
     }

@@ -6,6 +6,8 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PlainPair;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -133,6 +135,18 @@ class SurfaceIT {
     for (String name : FILES) {
       Waiting.until(name, () -> assertThat(folder.resolve("conf").resolve(name)).isNotEmptyFile());
     }
+    Key pair = PlainPair.key("PRODUCT", "FOLDER/NAME");
+    write("pair.json", new PlainPair("FOLDER/NAME", new byte[0], 0).content().compact());
+    Run published =
+        Run.of(
+            "config",
+            "publish",
+            pair.product(),
+            pair.name(),
+            folder + "/pair.json",
+            "--wait",
+            "--config=" + folder.resolve("conf.yml"));
+    assertThat(published.status()).isZero();
     for (String command : COMMANDS) {
       String options = " --format=json --config=" + folder.resolve("conf.yml");
       Run run = Run.of((command.replace("FILE", folder + "/content.json") + options).split(" "));

@@ -17,6 +17,7 @@ import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.NodeMetadata;
+import io.github.serfhandler.config.PlainPair;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
@@ -24,10 +25,15 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The commands that show and restore this node's copy of the configuration. Stateless. */
 final class LocalCommands {
@@ -55,7 +61,7 @@ final class LocalCommands {
   }
 
   private static int get(Invocation invocation) throws InterruptedException {
-    Key key = ConfigCommands.key(invocation);
+    Key key = PairNames.key(invocation);
     LocalCopy local = new LocalCopy(invocation);
     Optional<Long> number = invocation.given(VERSION);
     if (number.isEmpty()) {
@@ -90,7 +96,7 @@ final class LocalCommands {
     LocalCopy local = new LocalCopy(invocation);
     Set<String> products = local.store().products();
     String selected = invocation.argument(0).orElse("");
-    Rows rows = new Rows("product", "key", "version", "bytes", "updated", "origin", "state");
+    List<ListedKey> rows = new ArrayList<>();
     if (!selected.isEmpty()) {
       addKeys(ConfigCommands.legal("product", selected), local, rows);
     } else {
@@ -111,34 +117,74 @@ final class LocalCommands {
           "this node has no keys of the product %s%s"
               .formatted(selected, hint.isEmpty() ? "; see: serf-handler config list" : hint));
     }
-    rows.print(invocation);
+    table(rows).print(invocation);
     return ExitStatus.DONE;
   }
 
-  private static void addKeys(String product, LocalCopy local, Rows rows)
+  /**
+   * A row of {@code config list}.
+   *
+   * @param pairName the name in Consul's KV API; null for ordinary configuration
+   */
+  private record ListedKey(
+      Key key,
+      @Nullable Long version,
+      long bytes,
+      String updated,
+      String origin,
+      String state,
+      @Nullable String pairName) {}
+
+  /** Pairs follow the other keys of their product. Without pairs, there is no column NAME. */
+  private static Rows table(List<ListedKey> keys) {
+    String[] columns = {"product", "key", "version", "bytes", "updated", "origin", "state", "name"};
+    int count = columns.length - (keys.stream().allMatch(row -> row.pairName() == null) ? 1 : 0);
+    Rows rows = new Rows(Arrays.copyOf(columns, count));
+    keys.sort(
+        Comparator.comparing((ListedKey row) -> row.key().product())
+            .thenComparing(row -> Objects.requireNonNullElse(row.pairName(), "")));
+    for (ListedKey row : keys) {
+      @Nullable Object[] cells = {
+        row.key().product(),
+        row.key().name(),
+        row.version(),
+        row.bytes(),
+        row.updated(),
+        row.origin(),
+        row.state(),
+        row.pairName()
+      };
+      rows.add(Arrays.copyOf(cells, count));
+    }
+    return rows;
+  }
+
+  private static void addKeys(String product, LocalCopy local, List<ListedKey> rows)
       throws InterruptedException {
     for (Map.Entry<String, KeyState> state : local.store().states(product).entrySet()) {
       String name = state.getKey();
       if (NodeMetadata.isKey(name)) {
         continue;
       }
+      Key key = new Key(product, name);
       String drift = ConfigStatus.word(state.getValue().drift());
       Entry entry = state.getValue().newest().orElse(null);
       if (entry == null) {
-        Optional<Update> file = local.unmanaged(new Key(product, name));
+        Optional<Update> file = local.unmanaged(key);
         Long version = file.map(update -> update.version().number()).orElse(null);
         int size = file.flatMap(Update::content).map(json -> json.canonical().length).orElse(0);
-        rows.add(product, name, version, size, "", "", drift);
+        rows.add(new ListedKey(key, version, size, "", "", drift, null));
       } else {
         String word = entry.version().deleted() ? "deleted" : "ok";
         rows.add(
-            product,
-            name,
-            entry.version().number(),
-            entry.size(),
-            entry.time(),
-            entry.origin(),
-            drift.isEmpty() ? word : drift);
+            new ListedKey(
+                key,
+                entry.version().number(),
+                entry.size(),
+                entry.time(),
+                entry.origin(),
+                drift.isEmpty() ? word : drift,
+                PlainPair.name(local.store(), key).orElse(null)));
       }
     }
   }
@@ -151,7 +197,7 @@ final class LocalCommands {
 
   private static int history(Invocation invocation) throws InterruptedException {
     Rows rows = new Rows("version", "time", "origin", "bytes", "sha256", "state", "by", "message");
-    for (Entry entry : new LocalCopy(invocation).history(ConfigCommands.key(invocation))) {
+    for (Entry entry : new LocalCopy(invocation).history(PairNames.key(invocation))) {
       Version version = entry.version();
       String hash = version.sha256();
       boolean isShort = !invocation.value(Rows.FORMAT) && !version.deleted();
@@ -176,7 +222,7 @@ final class LocalCommands {
   }
 
   private static int diff(Invocation invocation) throws InterruptedException {
-    Key key = ConfigCommands.key(invocation);
+    Key key = PairNames.key(invocation);
     LocalCopy local = new LocalCopy(invocation);
     Optional<Long> first = invocation.argument(2).map(ConfigCommands.NUMBER::parse);
     Optional<Long> second = invocation.argument(3).map(ConfigCommands.NUMBER::parse);
@@ -239,7 +285,7 @@ final class LocalCommands {
   }
 
   private static int restore(Invocation invocation) throws InterruptedException {
-    Key key = ConfigCommands.key(invocation);
+    Key key = PairNames.key(invocation);
     LocalCopy local = new LocalCopy(invocation);
     List<Entry> unused = local.history(key); // Fails if there is none.
     if (local.store().state(key).drift().equals(Optional.of(Drift.TRYING))) {

@@ -153,7 +153,7 @@ final class PublishCommands {
   }
 
   private static int delete(Invocation invocation) throws IOException, InterruptedException {
-    Key key = ConfigCommands.key(invocation);
+    Key key = PairNames.key(invocation);
     return Publication.run(
         invocation, LocalCopy.command("delete", key), key, Optional.empty(), Optional.empty());
   }
@@ -170,7 +170,7 @@ final class PublishCommands {
   }
 
   private static int rollback(Invocation invocation) throws IOException, InterruptedException {
-    Key key = ConfigCommands.key(invocation);
+    Key key = PairNames.key(invocation);
     Optional<Long> to = invocation.given(TO);
     if (to.isEmpty() && RollingPublication.end(invocation, key)) {
       return ExitStatus.DONE; // The version before is still the published one.

@@ -81,7 +81,7 @@ final class StatusCommand {
     Optional<String> product =
         invocation.argument(0).map(name -> ConfigCommands.legal("product", name));
     boolean hasKey = invocation.argument(1).isPresent();
-    Optional<Key> key = hasKey ? Optional.of(ConfigCommands.key(invocation)) : Optional.empty();
+    Optional<Key> key = hasKey ? Optional.of(PairNames.key(invocation)) : Optional.empty();
     String problem;
     try (SerfClient client = Wiring.client(invocation.settings())) {
       StatusCommand status = new StatusCommand(invocation, new ProductNodes(client, invocation));

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.commands.config;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.text.LineDiff;
@@ -7,6 +8,7 @@ import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.LentVersion;
+import io.github.serfhandler.config.PlainPair;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.config.Version;
@@ -103,6 +105,42 @@ class LocalCommandsTest {
                     "version": 13
                 },
             """);
+  }
+
+  private Key applyPair(String name, String value) throws InterruptedException {
+    Key key = PlainPair.key("shop", name);
+    apply(Update.of(key, 1, new PlainPair(name, value.getBytes(UTF_8), 0).content()));
+    return key;
+  }
+
+  @Test
+  void listsPairsByTheirRealNames() throws Exception {
+    Key key = applyPair("mail/WORKERS", "4");
+    apply(Update.ofDeletion(applyPair("mail/OLD", "1"), 2));
+    Key unused = applyPair("line\nbreak", "");
+    List<String> lines = run("list").assertDone().out().lines().toList();
+    assertThat(lines).hasSize(5);
+    assertThat(lines.get(0)).matches("PRODUCT +KEY +VERSION +BYTES +UPDATED +ORIGIN +STATE +NAME");
+    assertThat(lines.get(1)).matches("shop +db .* ok +-");
+    assertThat(lines.get(3)).matches(".* deleted +mail/OLD");
+    assertThat(lines.get(4)).matches("shop +" + key.name() + " .* ok +mail/WORKERS");
+    assertThat(run("list", "--format=json").out())
+        .contains("\"key\": \"" + key.name(), "\"name\": \"mail/WORKERS\"");
+  }
+
+  @Test
+  void acceptsTheRealNameOfAPair() throws Exception {
+    for (String name : List.of("mail/WORKERS", "shop/PORT", "top", "db")) {
+      Key unused = applyPair(name, "value of " + name);
+    }
+    apply(Update.ofDeletion(applyPair("mail/OLD", "1"), 2));
+    assertThat(run("get", "shop", "mail/WORKERS").assertDone().out()).contains("of mail/WORKERS");
+    assertThat(run("get", "shop", "shop/PORT").assertDone().out()).contains("of shop/PORT");
+    assertThat(run("get", "shop", "PORT").assertDone().out()).contains("of shop/PORT");
+    assertThat(run("get", "shop", "top").assertDone().out()).contains("of top");
+    assertThat(run("get", "shop", "db").assertDone().out()).contains("5433");
+    assertThat(run("history", "shop", "mail/OLD").assertDone().out()).contains("deleted");
+    assertThat(run("get", "shop", "mail/NONE").status()).isEqualTo(2);
   }
 
   @Test
