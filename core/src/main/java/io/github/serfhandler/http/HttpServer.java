@@ -54,6 +54,7 @@ import org.eclipse.jetty.server.handler.ErrorHandler;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.Fields;
+import org.eclipse.jetty.util.URIUtil;
 import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
@@ -445,8 +446,16 @@ public final class HttpServer implements AutoCloseable {
       }
     }
 
+    /** Jetty would drop what follows a semicolon, but in Consul's API that is part of the name. */
+    private static String decodedPath(Request request) {
+      String sent = request.getHttpURI().getPath();
+      return sent.contains(";")
+          ? URIUtil.decodePath(sent.replace(";", "%3B"))
+          : request.getHttpURI().getDecodedPath();
+    }
+
     private CompletableFuture<ServerResponse> answer(Request request) {
-      String path = request.getHttpURI().getDecodedPath();
+      String path = decodedPath(request);
       Map<String, List<String>> query = query(request);
       // A proxy that lets only /ui/ pass may not see that /ui/../v1/ is another path.
       if (PARENT.matcher(request.getHttpURI().getPath()).find()) {

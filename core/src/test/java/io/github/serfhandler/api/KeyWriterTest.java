@@ -235,6 +235,16 @@ class KeyWriterTest {
   }
 
   @Test
+  void aSemicolonIsPartOfTheName() throws Exception {
+    assertThat(put("a", "1")).isEqualTo("true");
+    assertThat(put("a;b=%C3%A4/c+d", "2")).isEqualTo("true");
+    assertThat(put("a;b", "3")).isEqualTo("true");
+    assertThat(get("a")).isEqualTo("1");
+    assertThat(get("a%3Bb")).isEqualTo("3");
+    assertThat(send("GET", "?keys", "").body()).isEqualTo("[\"a\",\"a;b\",\"a;b=\u00e4/c+d\"]");
+  }
+
+  @Test
   void springsDocumentIsIndependentOfTheKeyData() throws Exception {
     assertThat(put("shop/data", "{'a': 1}")).isEqualTo("true");
     assertThat(put("config/shop/data", "b: 2")).isEqualTo("true");
