@@ -27,6 +27,8 @@ final class JsonReader {
   private final String text;
   private int at;
   private int depth;
+  private int firstLine = 1;
+  private int firstColumn = 1;
 
   JsonReader(String text) {
     this.text = text;
@@ -44,6 +46,13 @@ final class JsonReader {
     if (result.isError()) {
       throw problem(text.length(), "expected UTF-8, found other bytes");
     }
+  }
+
+  /** Sets the position of the text within a longer input, for error messages. */
+  JsonReader startingAt(int line, int column) {
+    firstLine = line;
+    firstColumn = column;
+    return this;
   }
 
   JsonValue read() {
@@ -312,13 +321,13 @@ final class JsonReader {
   }
 
   private JsonException problem(int index, String problem) {
-    int line = 1;
+    int line = firstLine;
     int lineStart = 0;
     for (int i = text.indexOf('\n'); i >= 0 && i < index; i = text.indexOf('\n', i + 1)) {
       line++;
       lineStart = i + 1;
     }
-    int column = text.codePointCount(lineStart, index) + 1;
+    int column = text.codePointCount(lineStart, index) + (lineStart == 0 ? firstColumn : 1);
     return new JsonException("line " + line + ", column " + column + ": " + problem);
   }
 }

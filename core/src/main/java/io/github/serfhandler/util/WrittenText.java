@@ -90,7 +90,7 @@ public final class WrittenText {
    * Recognises UTF-16 by its byte order mark, or by two ASCII characters at the start (RFC 4627,
    * section 3).
    */
-  private static Charset encoding(byte[] bytes) {
+  public static Charset encoding(byte[] bytes) {
     if (bytes.length < 2 || bytes.length % 2 != 0) {
       return UTF_8;
     }

@@ -41,8 +41,8 @@ public final class ConfigCommands {
       case "config history" -> LocalCommands.history();
       case "config diff" -> LocalCommands.diff();
       case "config restore" -> LocalCommands.restore();
-      case "config export" -> BackupCommands.exportCommand();
-      case "config import" -> BackupCommands.importCommand();
+      case "config export" -> ExportCommand.command();
+      case "config import" -> ImportCommand.command();
       case "config status" -> StatusCommand.command();
       case "config keygen" -> KeygenCommand.command();
       default -> null;

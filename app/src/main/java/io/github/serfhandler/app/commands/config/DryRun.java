@@ -44,10 +44,14 @@ final class DryRun {
   private final ProductNodes fleet;
   private final LocalCopy local;
 
+  /** The name of the key in the output. */
+  private final String keyName;
+
   /** What a node says: {@code accepts}, {@code rejects}, {@code unknown} or {@code absent}. */
   private record Result(String word, String reason) {}
 
-  DryRun(Invocation invocation, ProductNodes fleet, LocalCopy local) {
+  DryRun(Invocation invocation, ProductNodes fleet, LocalCopy local, String keyName) {
+    this.keyName = keyName;
     this.invocation = invocation;
     this.fleet = fleet;
     this.local = local;
@@ -80,8 +84,8 @@ final class DryRun {
       invocation.printDiff(difference);
       invocation.print(
           isUnchanged
-              ? "unchanged " + update + ": the nodes have this content"
-              : "would publish " + update + " (dry run)");
+              ? "unchanged " + keyName + " " + update.version() + ": the nodes have this content"
+              : "would publish " + keyName + " " + update.version() + " (dry run)");
       Map<Result, List<String>> alike = new LinkedHashMap<>();
       results.forEach(
           (node, result) -> alike.computeIfAbsent(result, same -> new ArrayList<>()).add(node));

@@ -38,7 +38,11 @@ final class InstantPublication {
   private final Update update;
   private final NodeResults results;
 
-  InstantPublication(Invocation invocation, ProductNodes fleet, LocalCopy local, Update update) {
+  /** The name of the key in the output. */
+  private final String name;
+
+  InstantPublication(Invocation invocation, ProductNodes fleet, LocalCopy local, Update update, String name) {
+    this.name = name;
     this.invocation = invocation;
     this.fleet = fleet;
     this.local = local;
@@ -165,11 +169,11 @@ final class InstantPublication {
     } else {
       invocation.print(
           isUnchanged
-              ? "unchanged " + update + ": the nodes have this content"
+              ? "unchanged " + name + " " + update.version() + ": the nodes have this content"
               : "%s %s version %d (%s, %d%s bytes)"
                   .formatted(
                       state,
-                      update.key(),
+                      name,
                       update.version().number(),
                       way,
                       size,

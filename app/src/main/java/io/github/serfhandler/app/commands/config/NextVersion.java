@@ -129,21 +129,6 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
     throw new FailedException("cannot publish " + update + ": " + known + " is known" + remedy);
   }
 
-  /** Fails if an exported version would replace another content that is not older. */
-  void checkImport(Version exported) {
-    Version known = newest.orElse(null);
-    if (known != null && known.number() >= exported.number() && !known.hasContentOf(exported)) {
-      throw new OutdatedException(
-          "%s was not imported: the export has version %d, and the nodes have %s%s; to replace that, add --force"
-              .formatted(
-                  key,
-                  exported.number(),
-                  known.number() == exported.number() ? "another " : "",
-                  known),
-          known);
-    }
-  }
-
   /** Fails if there is a newer version than the one that an update is made from. */
   void checkBase(Version base) {
     if (newest.isPresent() && newest.get().isNewerThan(base)) {

@@ -101,8 +101,8 @@ public final class Publication {
   /** The version that the content is made from, which must be the newest; empty for any. */
   private final Optional<Version> base;
 
-  /** The version that an imported content had; null for other contents. */
-  private @Nullable Version exported;
+  /** The key that is being imported; null for other commands. */
+  private @Nullable ImportedKey imported;
 
   /** An update is published, but some nodes have not confirmed it. */
   static final class UnconfirmedException extends FailedException {
@@ -175,17 +175,17 @@ public final class Publication {
   }
 
   /**
-   * Publishes an exported version, with its number if the nodes have only lower ones.
+   * Publishes an imported key. The caller adds the name of the key to error messages.
    *
-   * @throws OutdatedException if they have another content that is not older
+   * @throws OutdatedException if the nodes have a value that only {@code --force} replaces
    */
-  static int runImport(Invocation invocation, String command, Update saved)
+  static int runImport(Invocation invocation, String command, ImportedKey saved)
       throws InterruptedException {
     boolean unused = checkOptions(invocation);
     try (SerfClient client = Wiring.client(invocation.settings())) {
       Publication publication = new Publication(invocation, command, Optional.empty(), client);
-      publication.exported = saved.version();
-      Plan plan = publication.plan(saved.key(), saved.content());
+      publication.imported = saved;
+      Plan plan = publication.plan(saved.key(), Optional.of(saved.content()));
       return invocation.value(DryRun.OPTION)
           ? publication.preview(plan, true)
           : publication.send(plan);
@@ -193,12 +193,17 @@ public final class Publication {
   }
 
   private int preview(Plan plan, boolean showsDifference) throws InterruptedException {
-    return new DryRun(invocation, fleet, local)
+    return new DryRun(invocation, fleet, local, name(plan))
         .run(plan.update, plan.isUnchanged, showsDifference, plan.answers.earlier());
   }
 
+  /** Returns the name of the key for the output. */
+  private String name(Plan plan) {
+    return imported == null ? plan.update.key().toString() : imported.name();
+  }
+
   private int send(Plan plan) throws InterruptedException {
-    InstantPublication publication = new InstantPublication(invocation, fleet, local, plan.update);
+    InstantPublication publication = new InstantPublication(invocation, fleet, local, plan.update, name(plan));
     return plan.isUnchanged
         ? publication.confirm()
         : publication.send(base, plan.answers.statuses().keySet());
@@ -301,12 +306,13 @@ public final class Publication {
     Optional<Version> newest = next.newest();
     if (number.isEmpty()
         && newest.isPresent()
+        && (imported == null || !imported.isNewerThan(newest.get()))
         && newest.get().equals(Update.of(key, newest.get().number(), content).version())
         && isEverywhere(Update.of(key, newest.get().number(), content), answers)) {
       return new Plan(Update.of(key, newest.get().number(), content), true, answers);
     }
-    if (exported != null && !invocation.value(FORCE)) {
-      next.checkImport(exported);
+    if (imported != null && !invocation.value(FORCE)) {
+      newest.ifPresent(imported::checkReplaces);
     }
     if (!invocation.value(RollingPublication.ROLLING)) {
       checkTurns(key, content.isEmpty(), answers);
@@ -314,7 +320,7 @@ public final class Publication {
     long version =
         number.isPresent()
             ? number.get()
-            : Math.max(next.number(), exported == null ? 0 : exported.number());
+            : imported == null ? next.number() : imported.numberAfter(next);
     Update update = Update.of(key, Math.min(version, Version.MAX_NUMBER), content);
     next.checkNewer(update);
     try {
@@ -365,10 +371,9 @@ public final class Publication {
                 .findFirst();
     if (node.isPresent()) {
       String reason = "%s wants its changes to go from node to node".formatted(node.get());
-      if (exported != null) {
+      if (imported != null) {
         throw new FailedException(
-            "%s was not imported: %s; publish it with --rolling, or run: %s --all-at-once"
-                .formatted(key, reason, command));
+            "%s; publish it with --rolling, or run: %s --all-at-once".formatted(reason, command));
       }
       throw new FailedException(
           isDeletion

@@ -1,0 +1,58 @@
+package io.github.serfhandler.app.commands.config;
+
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.json.JsonObject;
+import java.util.Optional;
+
+/**
+ * A key that {@code config import} has read from a file. Immutable.
+ *
+ * <p>An import loses no data without {@code --force}. A key from a backup replaces only older
+ * versions: version 5 replaces version 4, but neither version 6 nor a different version 5. A key
+ * from Consul has no version, so it replaces only a deletion.
+ *
+ * @param name the name for messages: {@code PRODUCT/KEY}, or the name of a KV pair
+ * @param number the exported version; empty for a key from Consul
+ */
+record ImportedKey(String name, Key key, JsonObject content, Optional<Long> number) {
+  /**
+   * Checks that nodes can store the content, so that no node has to reject it.
+   *
+   * @throws io.github.serfhandler.config.RejectedException if they cannot
+   */
+  ImportedKey {
+    byte[] unused = Update.of(key, number.orElse(1L), content).fileBytes();
+  }
+
+  /** Returns whether a version has a lower number than the exported one. */
+  boolean isNewerThan(Version version) {
+    return number.isPresent() && number.get() > version.number();
+  }
+
+  /** Returns the version to publish, which is the exported one if the nodes have not reached it. */
+  long numberAfter(NextVersion next) {
+    long lowest = next.number();
+    boolean isNew = next.newest().isEmpty() && next.rejected() < 0; // Then even 0 is possible.
+    return number.map(exported -> isNew ? exported : Math.max(lowest, exported)).orElse(lowest);
+  }
+
+  /** Fails if replacing the newest version of the nodes requires {@code --force}. */
+  void checkReplaces(Version newest) {
+    if (isNewerThan(newest) || newest.sha256().equals(content.sha256())) {
+      return;
+    }
+    if (number.isPresent()) {
+      throw new OutdatedException(
+          "the export has version %d, and the nodes have %s%s; to replace that, add --force"
+              .formatted(number.get(), number.get() == newest.number() ? "another " : "", newest),
+          newest);
+    }
+    if (!newest.deleted()) {
+      throw new OutdatedException(
+          "the nodes have a different value in %s; to replace that, add --force".formatted(newest),
+          newest);
+    }
+  }
+}
