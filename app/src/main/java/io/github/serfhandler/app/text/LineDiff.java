@@ -2,11 +2,18 @@ package io.github.serfhandler.app.text;
 
 import com.github.difflib.DiffUtils;
 import com.github.difflib.UnifiedDiffUtils;
+import com.github.difflib.algorithm.Change;
+import com.github.difflib.algorithm.DiffAlgorithmListener;
+import com.github.difflib.patch.DeltaType;
+import com.github.difflib.patch.Patch;
 import java.util.List;
 
 /** Stateless: what differs between two texts, in the unified form; knows of a library for it. */
 public final class LineDiff {
   private static final int CONTEXT = 3;
+
+  /** The search for the shortest difference takes time quadratic in the changed lines. */
+  private static final int MAX_CHANGED_LINES = 3000;
 
   private static final String RED = "\u001b[31m";
   private static final String GREEN = "\u001b[32m";
@@ -15,11 +22,42 @@ public final class LineDiff {
 
   private LineDiff() {}
 
-  /** The lines of the difference; none where there is none. */
+  /**
+   * Returns the lines of the difference, or none for equal texts. If thousands of lines differ, the
+   * difference replaces the whole text.
+   */
   public static List<String> of(
       String oldName, List<String> old, String newName, List<String> next) {
     return UnifiedDiffUtils.generateUnifiedDiff(
-        oldName, newName, old, DiffUtils.diff(old, next), CONTEXT);
+        oldName, newName, old, patch(old, next), CONTEXT);
+  }
+
+  private static Patch<String> patch(List<String> old, List<String> next) {
+    try {
+      return DiffUtils.diff(old, next, new SearchLimit());
+    } catch (TooDifferentException e) {
+      Change all = new Change(DeltaType.CHANGE, 0, old.size(), 0, next.size());
+      return Patch.generate(old, next, List.of(all));
+    }
+  }
+
+  private static final class TooDifferentException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+  }
+
+  private static final class SearchLimit implements DiffAlgorithmListener {
+    @Override
+    public void diffStart() {}
+
+    @Override
+    public void diffStep(int changedLines, int max) {
+      if (changedLines > MAX_CHANGED_LINES) {
+        throw new TooDifferentException();
+      }
+    }
+
+    @Override
+    public void diffEnd() {}
   }
 
   /** The lines of a difference with the colours that git gives them. */
