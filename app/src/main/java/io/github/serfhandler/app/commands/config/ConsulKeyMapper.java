@@ -4,7 +4,7 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
-import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.ConfigStore;
@@ -30,11 +30,10 @@ final class ConsulKeyMapper {
   /** Reads the products from the Serf agent, the settings and the local copy. */
   ConsulKeyMapper(Invocation invocation) {
     this.store = invocation.configStore();
-    List<String> own = new ArrayList<>();
+    List<String> own;
     try (SerfClient client = Wiring.client(invocation.settings())) {
-      Catalog catalog = Catalog.of(client.members());
-      products.addAll(catalog.products());
-      own.addAll(catalog.node(client.stats().agentName()).map(Node::products).orElse(List.of()));
+      products.addAll(Catalog.of(client.members()).products());
+      own = new ArrayList<>(NameRules.names(client.stats().tags().getOrDefault("products", "")));
     }
     // As in the agent, the settings select the products, and the tag determines their order.
     Optional<List<String>> selected = invocation.settings().get(SettingsTable.PRODUCTS);
@@ -46,8 +45,8 @@ final class ConsulKeyMapper {
     }
     if (own.contains(ProductSubscription.ALL)) {
       own.addAll(products);
-      own.removeIf(ProductSubscription.ALL::equals);
     }
+    own.removeIf(name -> !NameRules.isLegal(name));
     products.addAll(own);
     products.addAll(store.products());
     this.defaultProduct = own.isEmpty() ? "" : own.get(0);
