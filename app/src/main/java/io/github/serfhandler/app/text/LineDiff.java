@@ -28,8 +28,7 @@ public final class LineDiff {
    */
   public static List<String> of(
       String oldName, List<String> old, String newName, List<String> next) {
-    return UnifiedDiffUtils.generateUnifiedDiff(
-        oldName, newName, old, patch(old, next), CONTEXT);
+    return UnifiedDiffUtils.generateUnifiedDiff(oldName, newName, old, patch(old, next), CONTEXT);
   }
 
   private static Patch<String> patch(List<String> old, List<String> next) {

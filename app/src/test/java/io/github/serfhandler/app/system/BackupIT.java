@@ -41,7 +41,8 @@ class BackupIT {
   @BeforeAll
   static void startNodeWithOneKey() throws IOException {
     node = new BackupNode(serf, daemons, shared, "a", "");
-    Path file = Files.writeString(shared.resolve("one.json"), "[" + entry("one", text(MIB / 8)) + "]");
+    Path file =
+        Files.writeString(shared.resolve("one.json"), "[" + entry("one", text(MIB / 8)) + "]");
     node.config("import", file.toString()).assertDone();
   }
 
@@ -78,7 +79,9 @@ class BackupIT {
   void theDocumentedCommandKeepsThePreviousBackupIfItFails() throws IOException {
     String page = Files.readString(Path.of("../docs/how-to/back-up-and-restore.md"));
     String command = MarkdownBlocks.of(page, "sh").get(0);
-    String help = Files.readString(Path.of("src/main/resources/io/github/serfhandler/app/help/config-export.txt"));
+    String help =
+        Files.readString(
+            Path.of("src/main/resources/io/github/serfhandler/app/help/config-export.txt"));
     assertThat(help).contains(command.lines().toList());
     Path backup = temp.resolve("config.json");
 
@@ -106,7 +109,13 @@ class BackupIT {
   /** The heap is 64 MiB. Repeated entries are read like others, but are published only once. */
   @Test
   void importsAFileThatIsLargerThanTheHeapButRefusesItFromAPipe() throws IOException {
-    writePadded(65, List.of(entry("last", "{}")));
+    try (Writer out = Files.newBufferedWriter(temp.resolve("big.json"))) {
+      out.write("[\n");
+      for (int i = 0; i < 8 * 64; i++) {
+        out.write(entry("one", text(MIB / 8)) + ",\n");
+      }
+      out.write(entry("last", "{}") + "\n]\n");
+    }
     assertThat(done("serf-handler config import big.json").out()).contains(" p/last version 3");
     useDefaultHeap();
     shell("cat big.json | serf-handler config import")
@@ -116,7 +125,8 @@ class BackupIT {
   @Test
   void importsTheMostExpensiveValuesFromAFullPipeWithTheDefaultHeap() throws IOException {
     String deep = "[".repeat(62) + "]".repeat(62);
-    writePadded(61, List.of(entry("tiny", array("{\"\":0}")), entry("deep", array(deep))));
+    String entries = entry("tiny", array("{\"\":0}")) + "," + entry("deep", array(deep));
+    Files.writeString(temp.resolve("big.json"), "[" + entries + "\n".repeat(62 * MIB) + "]");
     useDefaultHeap();
     try (FakeFleet fleet = new FakeFleet().servingPeers().holds("node1", 1)) {
       String command = "serf-handler config import --conf-dir=conf --products=p " + fleet.option();
@@ -129,16 +139,6 @@ class BackupIT {
   private static String array(String element) {
     int count = (MIB - 100) / (element.length() + 1);
     return "{\"a\":[" + String.join(",", Collections.nCopies(count, element)) + "]}";
-  }
-
-  private void writePadded(int mebibytes, List<String> entries) throws IOException {
-    try (Writer out = Files.newBufferedWriter(temp.resolve("big.json"))) {
-      out.write("[\n");
-      for (int i = 0; i < 8 * mebibytes; i++) {
-        out.write(entry("one", text(MIB / 8)) + ",\n");
-      }
-      out.write(String.join(",\n", entries) + "\n]\n");
-    }
   }
 
   /** Uses the heap that the launcher gives to commands. */

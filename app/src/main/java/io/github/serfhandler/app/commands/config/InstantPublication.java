@@ -41,7 +41,8 @@ final class InstantPublication {
   /** The name of the key in the output. */
   private final String name;
 
-  InstantPublication(Invocation invocation, ProductNodes fleet, LocalCopy local, Update update, String name) {
+  InstantPublication(
+      Invocation invocation, ProductNodes fleet, LocalCopy local, Update update, String name) {
     this.name = name;
     this.invocation = invocation;
     this.fleet = fleet;

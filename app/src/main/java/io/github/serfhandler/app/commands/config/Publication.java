@@ -203,7 +203,8 @@ public final class Publication {
   }
 
   private int send(Plan plan) throws InterruptedException {
-    InstantPublication publication = new InstantPublication(invocation, fleet, local, plan.update, name(plan));
+    InstantPublication publication =
+        new InstantPublication(invocation, fleet, local, plan.update, name(plan));
     return plan.isUnchanged
         ? publication.confirm()
         : publication.send(base, plan.answers.statuses().keySet());

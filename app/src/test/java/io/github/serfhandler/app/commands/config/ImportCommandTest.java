@@ -171,7 +171,8 @@ class ImportCommandTest {
   })
   void importsAConsulPairByteForByte(String name, String flags, String value, String hex)
       throws IOException {
-    Run run = importText("[{\"key\":\"%s\",\"flags\":%s,\"value\":%s}]".formatted(name, flags, value));
+    Run run =
+        importText("[{\"key\":\"%s\",\"flags\":%s,\"value\":%s}]".formatted(name, flags, value));
     assertThat(run.assertDone().out()).startsWith("published " + name + " version 1 (");
     Update update = published();
     PlainPair pair = PlainPair.of(update.key(), update.content().orElseThrow()).orElseThrow();
