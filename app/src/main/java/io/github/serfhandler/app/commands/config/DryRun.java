@@ -107,9 +107,9 @@ final class DryRun {
   private List<String> difference(Update update) throws InterruptedException {
     Optional<Update> old = local.newest(update.key(), invocation);
     return LineDiff.of(
-        old.map(Update::toString).orElse("/dev/null"),
+        old.map(before -> keyName + " " + before.version()).orElse("/dev/null"),
         LocalCommands.lines(old.flatMap(Update::content)),
-        update.toString(),
+        keyName + " " + update.version(),
         LocalCommands.lines(update.content()));
   }
 
