@@ -1,10 +1,6 @@
 package io.github.serfhandler.run;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,9 +21,15 @@ import org.jspecify.annotations.Nullable;
  * its ports free.
  */
 public final class Child {
-  /** The signals that are passed on, and their numbers. Java keeps SIGQUIT for itself. */
-  public static final Map<String, Integer> SIGNALS =
-      Map.of("HUP", 1, "INT", 2, "USR1", 10, "USR2", 12, "TERM", 15, "WINCH", 28);
+  /** The signals that Java handles itself. All others arrive only through the {@link Launcher}. */
+  public static final List<String> SIGNALS = List.of("HUP", "INT", "USR1", "USR2", "TERM", "WINCH");
+
+  /** The signals that usually end a program, and their numbers. */
+  private static final Map<String, Integer> ENDING =
+      Map.of("HUP", 1, "INT", 2, "QUIT", 3, "TERM", 15);
+
+  /** The time within which a signal for the process group reaches both Java and the launcher. */
+  private static final Duration SAME_SIGNAL = Duration.ofMillis(250);
 
   private static final long POLL_MILLIS = 20;
   private static final Duration AFTER_KILL = Duration.ofSeconds(5);
@@ -43,6 +46,12 @@ public final class Child {
   /** The number of the signal that has asked for the end; 0 before. */
   private volatile int endSignal;
 
+  /** Whether {@link #stop} has been called for the present process. */
+  private volatile boolean isStopped;
+
+  /** When Java last received SIGINT directly, by {@link System#nanoTime}. */
+  private volatile long interruptedAt = System.nanoTime() - 2 * SAME_SIGNAL.toNanos();
+
   /**
    * Creates it without a process.
    *
@@ -54,16 +63,30 @@ public final class Child {
     this.log = log;
   }
 
-  /** Runs the program once with more variables, and returns its exit status. */
-  public int run(Map<String, String> variables) throws InterruptedException {
+  /**
+   * Runs the program once with more variables, and returns its exit status. If the launcher can
+   * replace itself with the program, this returns 0 at once, and the program starts when the JVM
+   * has exited.
+   *
+   * @param started receives the program's process ID
+   */
+  public int run(Map<String, String> variables, LongConsumer started)
+      throws IOException, InterruptedException {
+    command.warnOfLimits(variables, log);
+    if (Launcher.canExec()) {
+      command.exec(variables);
+      started.accept(Launcher.pid());
+      return 0;
+    }
     start(command.builder(variables));
+    Optional.ofNullable(process).ifPresent(now -> started.accept(now.pid()));
     while (isRunning()) {
       await(Duration.ofDays(1));
     }
     return finish();
   }
 
-  CommandLine command() {
+  public CommandLine command() {
     return command;
   }
 
@@ -71,6 +94,7 @@ public final class Child {
   synchronized void start(ProcessBuilder builder) {
     try {
       process = isEnding() ? process : builder.start();
+      isStopped = false;
     } catch (IOException e) {
       throw command.failure(
           (e.getCause() == null ? e : e.getCause()).getMessage()
@@ -112,21 +136,66 @@ public final class Child {
     return status();
   }
 
-  /** Passes on one of the {@link #SIGNALS}, which this process has got. */
-  public synchronized void received(String signal) {
-    if (signal.equals("TERM")
-        || signal.equals("INT")
-        || (signal.equals("HUP") && process == null)) {
-      endSignal = SIGNALS.getOrDefault(signal, 0);
-      findFamily();
+  /** Forwards a signal that the launcher has received. */
+  public void relayed(String signal) {
+    boolean isFromTerminal = false;
+    if (signal.equals("INT") && isInForeground()) {
+      noteEnd(signal);
+      pause();
+      isFromTerminal = System.nanoTime() - interruptedAt < 2 * SAME_SIGNAL.toNanos();
     }
-    // The terminal has sent these to the program, too; a second Ctrl-C often means "at once".
-    if (!((signal.equals("INT") || signal.equals("WINCH")) && isInForeground())) {
+    forward(signal, isFromTerminal);
+  }
+
+  /**
+   * Handles one of the {@link #SIGNALS} that Java has received although a launcher relays signals.
+   * Usually the whole process group has received it, so the launcher relays it too.
+   */
+  public void receivedBesideLauncher(String signal) {
+    if (signal.equals("INT")) {
+      interruptedAt = System.nanoTime();
+    }
+    if (signal.equals("INT") || signal.equals("TERM")) {
+      pause();
+      if (!isEnding()) {
+        forward(signal, /* isFromTerminal= */ false);
+      }
+    }
+  }
+
+  /** Forwards one of the {@link #SIGNALS}, which Java has received without a launcher. */
+  public void received(String signal) {
+    forward(signal, signal.equals("INT") && isInForeground());
+  }
+
+  private synchronized void forward(String signal, boolean isFromTerminal) {
+    noteEnd(signal);
+    // The terminal has sent it to the program too, and a second Ctrl-C often means "at once".
+    if (!isFromTerminal) {
       send(signal);
     }
   }
 
-  /** Sends a signal, named without SIG, if the program runs. */
+  private synchronized void noteEnd(String signal) {
+    // A running program decides what SIGHUP and SIGQUIT mean.
+    if (signal.equals("TERM")
+        || signal.equals("INT")
+        || (signal.equals("HUP") && process == null)
+        || (signal.equals("QUIT") && (isStopped || !isRunning()))) {
+      endSignal = ENDING.getOrDefault(signal, 0);
+      findFamily();
+    }
+  }
+
+  private static void pause() {
+    try {
+      TimeUnit.NANOSECONDS.sleep(SAME_SIGNAL.toNanos());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Sends a signal, by its name without SIG or its number, if the program runs. */
   synchronized void send(String signal) {
     Process now = process;
     if (now == null || !now.isAlive()) {
@@ -137,7 +206,7 @@ public final class Child {
       return;
     }
     try { // Java has no call for other signals.
-      new ProcessBuilder("/bin/sh", "-c", "kill -s " + signal + " " + now.pid())
+      new ProcessBuilder("/bin/sh", "-c", "kill -" + signal + " " + now.pid())
           .start()
           .onExit()
           .join();
@@ -148,6 +217,7 @@ public final class Child {
 
   /** Ends the program and all that it has started, and waits until they are gone. */
   void stop() throws InterruptedException {
+    isStopped = true;
     long end = System.nanoTime() + killTimeout.toNanos();
     findFamily();
     send("TERM");
@@ -176,7 +246,7 @@ public final class Child {
   private boolean awaitAll(long end) throws InterruptedException {
     while (true) {
       // A zombie counts as alive, and stays if the first process of a container does not reap it.
-      family.removeIf(one -> !one.isAlive() || stat(Long.toString(one.pid())).indexOf("Z") == 0);
+      family.removeIf(one -> !one.isAlive() || isZombie(one));
       if (family.isEmpty() && !isRunning()) {
         return true;
       } else if (System.nanoTime() - end >= 0) {
@@ -193,18 +263,11 @@ public final class Child {
     }
   }
 
-  private static boolean isInForeground() {
-    List<String> fields = stat("self");
-    return fields.size() > 5 && fields.get(2).equals(fields.get(5)); // pgrp and tpgid, see proc(5).
+  private static boolean isZombie(ProcessHandle process) {
+    return ProcessStat.of(Long.toString(process.pid())).filter(ProcessStat::isZombie).isPresent();
   }
 
-  /** Returns the fields of {@code /proc/PID/stat} from the state on; empty if there are none. */
-  private static List<String> stat(String pid) {
-    try {
-      String line = Files.readString(Path.of("/proc", pid, "stat"), ISO_8859_1);
-      return List.of(line.substring(line.lastIndexOf(')') + 1).strip().split(" "));
-    } catch (IOException e) {
-      return List.of();
-    }
+  private static boolean isInForeground() {
+    return ProcessStat.of("self").filter(ProcessStat::isInForeground).isPresent();
   }
 }

@@ -1,71 +1,71 @@
 package io.github.serfhandler.run;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.exec.ScriptFile;
 import java.io.IOException;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * A program with its arguments, and how it gets these and its variables unchanged. Immutable.
- *
- * <p>Java converts both by the locale, and cron, systemd and containers often have none: then each
- * {@code ü} of a password would become {@code ?}. In that case they go as octal escapes to a shell,
- * which restores the bytes and replaces itself by the program.
+ * A program with its arguments and the caller's environment. Checks everything that is known to
+ * prevent a start, so that a running program is not stopped in vain. Immutable.
  */
 public final class CommandLine {
-  /** Of {@code NAME=VALUE}: MAX_ARG_STRLEN of Linux, without the 0 at the end. */
-  private static final int MAX_VARIABLE_BYTES = 128 * 1024 - 1;
+  private static final String REMEDY = "install GNU coreutils 8.31 or newer";
 
-  /** What Linux allows with the usual stack of 8 MiB. */
-  private static final int MAX_ALL_BYTES = 2 * 1024 * 1024;
+  private final String name;
 
-  /** The launcher keeps the variables under this prefix that it hides from its own Java. */
-  private static final String KEPT = "_SERF_HANDLER_KEPT_";
-
-  private static final String RESTORE = "%1$s=$(printf %%b. \"$%1$s\"); %1$s=${%1$s%%.}; ";
-
-  private static final boolean IS_UTF8 =
-      Charset.defaultCharset().equals(UTF_8)
-          && "UTF-8".equals(System.getProperty("sun.jnu.encoding"));
-
+  // In these two, each character stands for one byte.
   private final List<String> argv;
+  private final Map<String, String> environment;
+
+  private final ExecLimits limits = ExecLimits.current();
+  private final boolean hasGnuEnv = ExecScript.hasGnuEnv();
 
   /**
-   * Creates it.
+   * Creates the command line.
    *
    * @param argv the last arguments of this process
    * @throws StartException if there is no such program, or it is not executable
    */
-  public CommandLine(List<String> argv) {
-    this.argv = List.copyOf(argv);
-    String name = argv.get(0);
-    if (!isAscii(name)) {
-      return; // Java may not find the file; the start shows it.
+  public CommandLine(List<String> argv) throws IOException, InterruptedException {
+    this.name = argv.get(0);
+    this.argv = typed(argv);
+    this.environment = Launcher.environment();
+    ProgramRunner.removeSecrets(environment);
+    Optional<Path> unused = find();
+  }
+
+  /** Returns the program's file; empty if Java cannot encode a name that it would have to try. */
+  private Optional<Path> find() {
+    if (!ExecScript.isEncodable(argv.get(0))) {
+      return Optional.empty();
     }
-    String path = System.getenv().getOrDefault("PATH", "/bin:/usr/bin");
+    String pathBytes = environment.getOrDefault("PATH", "/bin:/usr/bin");
+    String path = ExecScript.decoded(pathBytes);
     List<Path> files =
         (name.contains("/")
                 ? Stream.of(Path.of(name))
-                : Stream.of(path.split(":", -1))
-                    .filter(CommandLine::isAscii)
-                    .map(folder -> Path.of(folder, name)))
+                : Stream.of(pathBytes.split(":", -1))
+                    .filter(ExecScript::isEncodable)
+                    .map(folder -> Path.of(ExecScript.decoded(folder), name)))
             .filter(
                 file ->
                     !name.isEmpty()
                         && !Files.notExists(file)
                         && (name.contains("/") || Files.isRegularFile(file)))
             .toList();
-    if (files.isEmpty() && (name.contains("/") || isAscii(path))) {
+    if (files.isEmpty() && (name.contains("/") || ExecScript.isEncodable(pathBytes))) {
       String where = name.contains("/") ? "there is no such file" : "it is not in the PATH " + path;
       throw new StartException(
           name,
@@ -77,125 +77,135 @@ public final class CommandLine {
     }
     for (Path file : files) {
       if (Files.isRegularFile(file) && Files.isExecutable(file)) {
-        ScriptFile.problem(file, path)
-            .ifPresent(
-                problem -> {
-                  throw new StartException(name, "it " + problem, false);
-                });
-        return;
+        return Optional.of(file);
       }
     }
     if (!files.isEmpty()) {
-      throw new StartException(
-          name,
-          "this user may not execute " + files.get(0) + "; see its mode, and that it is a file",
-          false);
+      throw failure(
+          "this user may not execute " + files.get(0) + "; see its mode, and that it is a file");
     }
+    return Optional.empty();
   }
 
   /**
-   * Returns a builder for the program with the streams and the environment of this process, and
-   * these variables over it.
+   * Returns a builder for a child with the streams of this process, the caller's environment, and
+   * these variables, which take precedence.
    *
-   * @throws StartException if Linux would not take the variables
+   * @throws StartException if the program could not be started now
    */
   ProcessBuilder builder(Map<String, String> variables) {
-    ProcessBuilder builder = new ProcessBuilder(argv).inheritIO();
-    Map<String, String> environment = builder.environment();
-    ProgramRunner.removeSecrets(environment);
-    for (String name : List.copyOf(environment.keySet())) {
-      if (name.startsWith(KEPT)) {
-        environment.put(name.substring(KEPT.length()), environment.remove(name));
-      }
+    Map<String, String> base = new LinkedHashMap<>(environment);
+    String launcher = Long.toString(Launcher.pid());
+    if (base.containsKey("LISTEN_FDS") && launcher.equals(base.get("LISTEN_PID"))) {
+      throw failure(
+          "socket activation does not work under supervision, because the program inherits only standard input, output and error; use run --once, without --kill-timeout");
     }
-    StringBuilder script = new StringBuilder();
+    // With another process ID in this variable, the program would not notify systemd's watchdog.
+    base.remove("WATCHDOG_PID", launcher);
+    return checked(script(base, variables).forChild());
+  }
+
+  /**
+   * Tells the launcher to replace itself with the program when this JVM has exited with 0.
+   *
+   * @throws StartException if the program could not be started now
+   */
+  void exec(Map<String, String> variables) throws IOException {
+    ExecScript script = script(environment, variables);
+    ProcessBuilder unused = checked(script.forChild());
+    Launcher.exec(script.forLauncher(System.getenv().keySet()));
+  }
+
+  /**
+   * Checks the program with the caller's environment alone.
+   *
+   * @throws StartException if the program could not be started now
+   */
+  public void check() {
+    ExecScript unused = script(environment, Map.of());
+  }
+
+  /** Reports what the program loses if this machine has only a minimal {@code env}. */
+  void warnOfLimits(Map<String, String> variables, Consumer<String> log) {
+    if (hasGnuEnv) {
+      return;
+    }
+    if (!Launcher.canExec()) {
+      log.accept(
+          "%s may start with SIGINT ignored and SIGQUIT blocked, because /usr/bin/env has no --default-signal; %s"
+              .formatted(name, REMEDY));
+    }
+    // Java sees a variable only if the shell passes it on.
+    Stream.concat(environment.keySet().stream(), variables.keySet().stream())
+        .filter(one -> !ExecScript.isShellName(one) && !System.getenv().containsKey(one))
+        .findFirst()
+        .ifPresent(
+            one ->
+                log.accept(
+                    "%s may not get variables with names such as %s, because /usr/bin/env has no -S; %s"
+                        .formatted(name, SafeText.quote(one), REMEDY)));
+  }
+
+  private ExecScript script(Map<String, String> base, Map<String, String> variables) {
+    Map<String, String> all = new LinkedHashMap<>(base);
     variables.forEach(
-        (name, value) -> {
-          boolean isEscaped = !IS_UTF8 && !isAscii(value);
-          script.append(isEscaped ? RESTORE.formatted(name) : "");
-          environment.put(name, checked(name, value, isEscaped));
+        (variable, value) -> {
+          if (variable.isEmpty() || variable.contains("=") || variable.contains("\0")) {
+            throw failure(
+                "%s is not a valid name for a variable; rename it"
+                    .formatted(SafeText.quote(variable)));
+          }
+          if (value.indexOf('\0') >= 0) {
+            throw failure(
+                "the value of %s has a NUL, which no variable can have; remove it"
+                    .formatted(variable));
+          }
+          all.put(ExecScript.bytes(variable), ExecScript.bytes(value));
         });
-    long size = 0;
-    for (Map.Entry<String, String> one : environment.entrySet()) {
-      size += one.getKey().length() + one.getValue().getBytes(UTF_8).length + 2 + Long.BYTES;
-    }
-    if (size > MAX_ALL_BYTES) {
-      throw failure(
-          "its environment would have %d bytes, and Linux allows %d (2 MiB); let it read long values from the file of the key"
-              .formatted(size, MAX_ALL_BYTES));
-    }
-    if (script.isEmpty()
-        && argv.stream().allMatch(word -> IS_UTF8 ? word.indexOf('\ufffd') < 0 : isAscii(word))) {
-      return builder;
-    }
-    script.append(
-        "for _word do shift; "
-            + RESTORE.formatted("_word")
-            + "set -- \"$@\" \"$_word\"; done; exec \"$@\"");
-    List<String> command =
-        new ArrayList<>(List.of("/bin/sh", "-c", script.toString(), "serf-handler"));
-    typed().forEach(word -> command.add(escaped(word)));
-    return builder.command(command);
-  }
-
-  private String checked(String name, String value, boolean isEscaped) {
-    if (value.indexOf('\0') >= 0) {
-      throw failure(
-          "the value of %s has a NUL, which no variable can have; remove it".formatted(name));
-    }
-    String text = isEscaped ? escaped(value.getBytes(UTF_8)) : value;
-    int bytes = name.length() + 1 + text.getBytes(UTF_8).length;
-    if (bytes > MAX_VARIABLE_BYTES) {
-      throw failure(
-          "the variable %s would have %d bytes, and Linux allows %d (128 KiB); let it read this value from the file of the key%s"
-              .formatted(
-                  SafeText.shorten(name, 64),
-                  bytes,
-                  MAX_VARIABLE_BYTES,
-                  isEscaped ? ", or set LC_ALL=C.UTF-8" : ""));
-    }
-    return text;
-  }
-
-  /** Returns the bytes of the arguments, which Java may not have understood. */
-  private List<byte[]> typed() {
-    try {
-      List<String> all =
-          List.of(Files.readString(Path.of("/proc/self/cmdline"), ISO_8859_1).split("\0", -1));
-      int first = all.size() - 1 - argv.size();
-      if (first > 0 && all.get(first - 1).equals("--")) {
-        return all.subList(first, all.size() - 1).stream()
-            .map(word -> word.getBytes(ISO_8859_1))
-            .toList();
+    List<String> words = new ArrayList<>(argv);
+    Optional<Path> file = find();
+    if (file.isPresent()) {
+      // The caller's PATH finds the program; the program's own PATH finds its interpreter.
+      String path = all.getOrDefault("PATH", "/bin:/usr/bin");
+      Optional<String> problem =
+          ExecScript.isEncodable(path)
+              ? ScriptFile.problem(file.get(), ExecScript.decoded(path))
+              : Optional.empty();
+      if (problem.isPresent()) {
+        throw failure("it " + problem.get());
       }
-    } catch (IOException e) {
-      // Without /proc, there is only what Java has made of them.
+      if (variables.containsKey("PATH")) {
+        words.set(0, ExecScript.bytes(file.get().toAbsolutePath().toString()));
+      }
     }
-    return argv.stream().map(word -> word.getBytes(UTF_8)).toList();
+    return new ExecScript(words, all, hasGnuEnv);
   }
 
-  private static String escaped(byte[] bytes) {
-    StringBuilder text = new StringBuilder();
-    for (byte one : bytes) {
-      text.append(
-          one < 0
-              ? "\\0" + Integer.toOctalString(one & 0xff)
-              : one == '\\' ? "\\\\" : String.valueOf((char) one));
+  private ProcessBuilder checked(ProcessBuilder builder) {
+    Optional<String> problem = limits.problem(builder);
+    if (problem.isPresent()) {
+      throw failure(problem.get());
     }
-    return text.toString();
+    return builder;
   }
 
-  private static boolean isAscii(String text) {
-    return text.chars().allMatch(c -> c < 0x80);
+  /** Returns the bytes of the arguments, which Java may have decoded with losses. */
+  private static List<String> typed(List<String> argv) throws IOException {
+    List<String> all =
+        List.of(Files.readString(Path.of("/proc/self/cmdline"), ISO_8859_1).split("\0", -1));
+    int first = all.size() - 1 - argv.size();
+    return first > 0 && all.get(first - 1).equals("--")
+        ? all.subList(first, all.size() - 1)
+        : argv.stream().map(ExecScript::bytes).toList();
   }
 
   StartException failure(String reason) {
-    return new StartException(toString(), reason, false);
+    return new StartException(name, reason, false);
   }
 
   /** Returns only the program: its arguments may be secret. */
   @Override
   public String toString() {
-    return argv.get(0);
+    return name;
   }
 }

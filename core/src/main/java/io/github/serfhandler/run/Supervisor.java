@@ -117,12 +117,15 @@ public final class Supervisor {
   public int run() throws IOException, InterruptedException {
     if (options.isOnce()) {
       boolean unused = files.refresh();
-      return child.run(files.values().variables());
+      return child.run(files.values().variables(), pid -> {});
     }
     try (report) {
       for (refresh(); values == null && !child.isEnding(); refresh()) {
         tell(problem, /* isFailure= */ false);
         child.await(POLL);
+      }
+      if (values != null) {
+        child.command().warnOfLimits(values.variables(), log);
       }
       while (!child.isEnding()) {
         Values given = start();
@@ -151,13 +154,31 @@ public final class Supervisor {
       if (values == null && !isMissing) {
         throw e;
       }
-      String text =
-          (values == null ? "%s waits: %s" : "%s keeps its old values: %s")
-              .formatted(child.command(), e.getMessage());
-      if (!text.equals(problem)) {
-        log.accept(text);
+      setProblem(e);
+    }
+  }
+
+  private void setProblem(RuntimeException cause) {
+    String text =
+        (values == null ? "%s waits: %s" : "%s keeps its old values: %s")
+            .formatted(child.command(), cause.getMessage());
+    if (!text.equals(problem)) {
+      log.accept(text);
+    }
+    problem = text;
+  }
+
+  /** Checks again just before a stop: the program's file may have gone since the values changed. */
+  private boolean canRestart(Values next) {
+    try {
+      ProcessBuilder unused = child.command().builder(next.variables());
+      return true;
+    } catch (StartException e) {
+      if (problem.isEmpty()) {
+        isMissing = false;
+        setProblem(e);
       }
-      problem = text;
+      return false;
     }
   }
 
@@ -186,7 +207,9 @@ public final class Supervisor {
           name ->
               options.services().isPresent()
                   || place.filter(known -> !known.own().contains(name.toString())).isPresent();
-      if (plan.isDue(now, counts, slot(place), System.nanoTime()) && !child.isEnding()) {
+      if (plan.isDue(now, counts, slot(place), System.nanoTime())
+ && !child.isEnding()
+ && (options.signal().isPresent() || canRestart(now))) {
         if (options.signal().isEmpty()) {
           log.accept(plan.reason() + "; restarting " + child.command());
           tell(child.command() + " restarts", /* isFailure= */ false);

@@ -54,7 +54,7 @@ class SupervisorIT {
     var unused = store.write(update.key().file(folder), update.fileBytes());
   }
 
-  private Future<Integer> start(String script, Optional<String> signal, String... keys) {
+  private Future<Integer> start(String script, Optional<String> signal, String... keys) throws IOException, InterruptedException {
     child =
         new Child(
             new CommandLine(List.of("sh", "-c", "cd " + folder + "; " + script)),

@@ -19,17 +19,23 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.fleet.KnownNodes;
+import io.github.serfhandler.run.Child;
+import io.github.serfhandler.run.JobLock;
 import io.github.serfhandler.util.Names;
 import io.github.serfhandler.util.Sha256;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /**
  * {@code once}: a job that all nodes of a product start runs on one of them. Stateless.
@@ -62,10 +68,52 @@ final class OnceCommand {
     // First the program, so that a node without it says so before the job moves there.
     return RunCommand.withChild(
         invocation,
-        child -> runsHere(invocation, names.get(0)) ? child.run(Map.of()) : ExitStatus.DONE);
+        child -> {
+          child.command().check();
+          Optional<String> node = nodeIfChosen(invocation, names.get(0));
+          return node.isPresent()
+              ? runExclusively(invocation, names.get(0), node.get(), child)
+              : ExitStatus.DONE;
+        });
   }
 
-  private static boolean runsHere(Invocation invocation, Key job) {
+  /** Runs the job unless its previous run is alive. A failure of the lock never stops the job. */
+  private static int runExclusively(Invocation invocation, Key job, String node, Child child)
+      throws IOException, InterruptedException {
+    Path directory = Path.of(System.getProperty("java.io.tmpdir"));
+    Consumer<IOException> warn =
+        e ->
+            invocation.warn(
+                "cannot record the run of %s in %s: %s; runs may overlap. Make that directory writable"
+                    .formatted(job, directory, e));
+    JobLock lock;
+    try {
+      lock = JobLock.acquire(directory, job + "\n" + node);
+    } catch (IOException e) {
+      warn.accept(e);
+      return child.run(Map.of(), pid -> {});
+    }
+    try (lock) {
+      OptionalLong previous = lock.running();
+      if (previous.isPresent()) {
+        throw new FailedException(
+            "%s was not started: its previous run is still running on this node as process %d; wait for it, or stop that process"
+                .formatted(job, previous.getAsLong()));
+      }
+      return child.run(
+          Map.of(),
+          pid -> {
+            try {
+              lock.started(pid);
+            } catch (IOException e) {
+              warn.accept(e);
+            }
+          });
+    }
+  }
+
+  /** Returns this node's name and Serf port if the job runs here. */
+  private static Optional<String> nodeIfChosen(Invocation invocation, Key job) {
     try (SerfClient client = Wiring.client(invocation.settings())) {
       ProductNodes fleet = new ProductNodes(client, invocation);
       SortedSet<String> nodes = fleet.of(job.product());
@@ -86,7 +134,17 @@ final class OnceCommand {
       } else if (!chosen.equals(fleet.self()) && StandardStreams.errIsTerminal()) {
         invocation.note(job + " runs on " + chosen); // Cron would mail it.
       }
-      return !isDry && chosen.equals(fleet.self());
+      if (isDry || !chosen.equals(fleet.self())) {
+        return Optional.empty();
+      }
+      // The agents of two clusters on one machine have the same name by default.
+      return Optional.of(
+          chosen
+              + client.members().stream()
+                  .filter(member -> member.name().equals(chosen))
+                  .map(member -> ":" + member.port())
+                  .findFirst()
+                  .orElse(""));
     }
   }
 

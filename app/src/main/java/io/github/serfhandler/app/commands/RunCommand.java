@@ -18,6 +18,7 @@ import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.run.Child;
 import io.github.serfhandler.run.CommandLine;
+import io.github.serfhandler.run.Launcher;
 import io.github.serfhandler.run.StartException;
 import io.github.serfhandler.run.Supervisor;
 import java.io.IOException;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -38,7 +40,7 @@ final class RunCommand {
       List.of("HUP", "INT", "QUIT", "USR1", "USR2", "TERM", "WINCH");
 
   private static final Setting<Boolean> ONCE =
-      Setting.ofSwitch("--once", "never restart the program");
+      Setting.ofSwitch("--once", "replace this process with the program; no restarts");
   private static final Setting<String> SIGNAL =
       Setting.option(
           "--signal",
@@ -188,8 +190,12 @@ final class RunCommand {
     try {
       CommandLine command = new CommandLine(all.subList(all.indexOf("--") + 1, all.size()));
       Child child = new Child(command, invocation.value(KILL_TIMEOUT), invocation::report);
-      for (String signal : Child.SIGNALS.keySet()) {
-        handlers.add(StopSignal.intercept(signal, () -> child.received(signal)));
+      if (!Launcher.canExec()) {
+        Consumer<String> handler =
+            Launcher.relaySignals(child::relayed) ? child::receivedBesideLauncher : child::received;
+        for (String signal : Child.SIGNALS) {
+          handlers.add(StopSignal.intercept(signal, () -> handler.accept(signal)));
+        }
       }
       return work.run(child);
     } catch (StartException e) {
