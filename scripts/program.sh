@@ -10,7 +10,7 @@ is_unsupervised() {
   for word; do
     case $word in
       --) break ;;
-      --once | --once=true) unsupervised=yes ;;
+      --once) unsupervised=yes ;;
       --kill-timeout*) return 1 ;;
     esac
   done

@@ -208,8 +208,8 @@ public final class Supervisor {
               options.services().isPresent()
                   || place.filter(known -> !known.own().contains(name.toString())).isPresent();
       if (plan.isDue(now, counts, slot(place), System.nanoTime())
- && !child.isEnding()
- && (options.signal().isPresent() || canRestart(now))) {
+          && !child.isEnding()
+          && (options.signal().isPresent() || canRestart(now))) {
         if (options.signal().isEmpty()) {
           log.accept(plan.reason() + "; restarting " + child.command());
           tell(child.command() + " restarts", /* isFailure= */ false);

@@ -7,11 +7,13 @@ import static org.awaitility.Awaitility.await;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.OwnFile;
 import io.github.serfhandler.files.Progress;
 import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +29,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs real programs with the files that an agent would keep. */
 @Timeout(300)
@@ -54,12 +58,14 @@ class SupervisorIT {
     var unused = store.write(update.key().file(folder), update.fileBytes());
   }
 
-  private Future<Integer> start(String script, Optional<String> signal, String... keys) throws IOException, InterruptedException {
-    child =
-        new Child(
-            new CommandLine(List.of("sh", "-c", "cd " + folder + "; " + script)),
-            Duration.ofMillis(300),
-            log::add);
+  private Future<Integer> start(String script, Optional<String> signal, String... keys)
+      throws IOException, InterruptedException {
+    return start(List.of("sh", "-c", "cd " + folder + "; " + script), signal, keys);
+  }
+
+  private Future<Integer> start(List<String> argv, Optional<String> signal, String... keys)
+      throws IOException, InterruptedException {
+    child = new Child(new CommandLine(argv), Duration.ofMillis(300), log::add);
     Supervisor.Options options =
         new Supervisor.Options(
             Stream.of(keys).map(key -> new Key("shop", key)).toList(),
@@ -131,6 +137,47 @@ class SupervisorIT {
     assertThat(run.get()).isEqualTo(143);
     assertThat(isRunning("worker2")).isFalse();
     assertThat(log).noneMatch(line -> line.contains("secret"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "removed, there is no such file",
+    "not executable, may not execute",
+    "without interpreter, needs /no/such/shell"
+  })
+  void keepsTheProgramWhileItsFileCannotBeStarted(String fault, String reason) throws Exception {
+    Path app = folder.resolve("app");
+    String script = "#!/bin/sh\ncd " + folder + "; echo $$ >pid; echo $a >>out; " + WAIT + "\n";
+    install(app, script);
+    publish("app", 1, "{\"a\":1}");
+    var unused = start(List.of(app.toString()), Optional.empty(), "app");
+    awaitOut("1");
+
+    switch (fault) {
+      case "removed" -> Files.delete(app);
+      case "not executable" -> assertThat(app.toFile().setExecutable(false, false)).isTrue();
+      default -> install(app, "#!/no/such/shell\n");
+    }
+    publish("app", 2, "{\"a\":2}");
+    await().untilAsserted(() -> assertThat(report()).contains(reason, "\"failure\":true"));
+    assertThat(isRunning("pid")).isTrue();
+
+    install(app, script);
+    awaitOut("1", "2");
+    await().untilAsserted(() -> assertThat(report()).contains("\"failure\":false"));
+  }
+
+  /** Returns what the agent reads for status. It cannot test the file's lock in this process. */
+  private String report() throws IOException {
+    try (Stream<Path> files = Files.list(folder.resolve(OwnFile.FOLDER).resolve(Report.FOLDER))) {
+      return Files.readString(files.findFirst().orElseThrow());
+    }
+  }
+
+  private void install(Path file, String script) throws IOException {
+    Path next = Files.writeString(folder.resolve("next"), script);
+    assertThat(next.toFile().setExecutable(true)).isTrue();
+    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
   }
 
   private boolean isRunning(String pidFile) throws IOException {

@@ -93,7 +93,7 @@ complete -c serf-handler -n '__serf_handler_typed "" "help"' -a render -d 'write
 complete -c serf-handler -n '__serf_handler_typed "render"' -l once -d 'write what changed, run the checks and reloads, and end'
 complete -c serf-handler -n '__serf_handler_typed "render"' -l dry-run -d 'print what would change; write nothing and run nothing'
 complete -c serf-handler -n '__serf_handler_typed "" "help"' -a run -d 'runs a program with configuration and services as variables'
-complete -c serf-handler -n '__serf_handler_typed "run"' -l once -d 'never restart the program'
+complete -c serf-handler -n '__serf_handler_typed "run"' -l once -d 'replace this process with the program; no restarts'
 complete -c serf-handler -n '__serf_handler_typed "run"' -l signal -x -d 'send this signal, as HUP, instead of a restart'
 complete -c serf-handler -n '__serf_handler_typed "run"' -l spread -x -d 'the nodes restart one after the other within this time'
 complete -c serf-handler -n '__serf_handler_typed "run"' -l services -x -d 'only these services, or none (default: all that this node sees)'

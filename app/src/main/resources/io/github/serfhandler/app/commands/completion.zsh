@@ -175,7 +175,7 @@ _serf-handler() {
   [[ $command == (''|'help') ]] &&
     choices+=('run:runs a program with configuration and services as variables')
   [[ $command == ('run') ]] &&
-    flags+=('*--once[never restart the program]')
+    flags+=('*--once[replace this process with the program; no restarts]')
   [[ $command == ('run') ]] &&
     flags+=('*--signal=[send this signal, as HUP, instead of a restart]:NAME:()')
   [[ $command == ('run') ]] &&
