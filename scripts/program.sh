@@ -34,6 +34,7 @@ exec_program() {
     trap 'exit 131' QUIT
     trap 'exit 143' TERM
   fi
+  { true 8>&1; } 2>/dev/null || exec >/dev/null # A closed descriptor cannot be copied.
   {
     # shellcheck disable=SC2086 # The flags are lists of words.
     _SERF_HANDLER_COMMANDS=$(
@@ -75,6 +76,7 @@ END
     # shellcheck disable=SC2016 # env would take a path with = for a variable.
     set -- /usr/bin/env --default-signal=INT /bin/sh -c 'exec "$@"' sh "$@"
   fi
+  { true 7<&0; } 2>/dev/null || exec </dev/null # A closed descriptor cannot be copied.
   # A background process would read from /dev/null.
   { (trap - INT QUIT && exec "$@" <&7 7<&- 9>&-) & } 7<&0
   java=$!

@@ -122,7 +122,7 @@ public final class SupervisedPrograms implements KeyReaders {
                             + " does not run with the newest "
                             + Names.of(report.versions().keySet()))
                     .because(report.reason())
-                    .fix("publish a value that it takes, or go back: serf-handler config rollback"))
+                    .fix("correct the cause, or roll back: serf-handler config rollback"))
         .distinct()
         .toList();
   }

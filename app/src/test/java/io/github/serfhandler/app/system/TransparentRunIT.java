@@ -12,6 +12,7 @@ import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -55,8 +56,12 @@ class TransparentRunIT {
             "serf-handler", "scripts/environment.sh", "scripts/archive.sh", "scripts/program.sh")) {
       Files.copy(Path.of("..", file), install.resolve(file), COPY_ATTRIBUTES);
     }
-    for (String file : List.of("serf-handler.jar", "lib")) {
-      Files.createSymbolicLink(install.resolve(file), Path.of("target", file).toAbsolutePath());
+    Files.copy(Path.of("target/serf-handler.jar"), install.resolve("serf-handler.jar"));
+    Path lib = Files.createDirectory(install.resolve("lib"));
+    try (DirectoryStream<Path> jars = Files.newDirectoryStream(Path.of("target/lib"))) {
+      for (Path jar : jars) {
+        Files.copy(jar, lib.resolve(jar.getFileName()));
+      }
     }
     Files.createDirectories(folder.resolve("conf/shop"));
     Files.writeString(folder.resolve("conf/services.json"), "{}");
@@ -211,6 +216,12 @@ class TransparentRunIT {
     assertStatus(run, 7);
     assertThat(run.out()).isEqualTo(run.process().pid() + "\nthree\neight\nnine\n");
     assertThat(run.err()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--once", ""})
+  void startsWithClosedStreams(String option) throws IOException {
+    assertStatus(start(EXEC + RUN + option + " -- sh -c 'exit 7' <&- >&-"), 7);
   }
 
   @Test
