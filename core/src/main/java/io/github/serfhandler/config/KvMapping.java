@@ -46,6 +46,24 @@ public record KvMapping(Key key, JsonObject content) {
    */
   public static KvMapping of(
       PlainPair pair, String defaultProduct, Collection<String> products, Predicate<Key> exists) {
+    return map(pair, defaultProduct, products, exists, /* createsConfiguration= */ true);
+  }
+
+  /**
+   * Maps a pair of a Consul export. Unlike {@link #of}, this never creates a configuration key,
+   * because clients would then read a reformatted value.
+   */
+  public static KvMapping ofImported(
+      PlainPair pair, String defaultProduct, Collection<String> products, Predicate<Key> exists) {
+    return map(pair, defaultProduct, products, exists, /* createsConfiguration= */ false);
+  }
+
+  private static KvMapping map(
+      PlainPair pair,
+      String defaultProduct,
+      Collection<String> products,
+      Predicate<Key> exists,
+      boolean createsConfiguration) {
     String name = pair.name();
     if (!PlainPair.isName(name)) {
       throw new RejectedException(
@@ -68,7 +86,7 @@ public record KvMapping(Key key, JsonObject content) {
         && key.filter(one -> one.toString().equals(name)).filter(exists).isEmpty()) {
       return new KvMapping(stored.get(), pair.content());
     }
-    if (key.isPresent()) {
+    if (key.isPresent() && (createsConfiguration || exists.test(key.get()))) {
       try {
         return new KvMapping(key.get(), configuration(pair));
       } catch (RejectedException e) {

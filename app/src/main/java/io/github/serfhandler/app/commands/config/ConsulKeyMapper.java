@@ -58,7 +58,7 @@ final class ConsulKeyMapper {
    * @throws io.github.serfhandler.config.RejectedException if the pair cannot be stored
    */
   ImportedKey map(PlainPair pair) throws InterruptedException {
-    KvMapping mapping = KvMapping.of(pair, defaultProduct, products, this::exists);
+    KvMapping mapping = KvMapping.ofImported(pair, defaultProduct, products, this::exists);
     if (Thread.interrupted()) {
       throw new InterruptedException();
     }

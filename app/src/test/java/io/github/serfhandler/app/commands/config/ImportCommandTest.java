@@ -182,12 +182,10 @@ class ImportCommandTest {
     assertThat(HexFormat.of().formatHex(pair.value())).isEqualTo(hex);
   }
 
-  @Test
-  void importsAJsonObjectInTheFolderOfAProductAsConfigurationOnce() throws IOException {
-    String entry = "{\"key\":\"%s\",\"flags\":0,\"value\":\"e30=\"}";
-    importText("[%s,%s]".formatted(entry.formatted("config/shop/db"), entry.formatted("shop/db")))
-        .assertDone();
-    assertThat(published().key()).isEqualTo(new Key("shop", "db"));
+  @ParameterizedTest
+  @ValueSource(strings = {"shop/db", "config/shop/db", "config/shop/data"})
+  void keepsTheBytesOfAJsonObjectInTheFolderOfAProduct(String name) throws IOException {
+    importsAConsulPairByteForByte(name, "0", "\"eyB9\"", "7b207d");
   }
 
   @Test
