@@ -60,7 +60,7 @@ public record PlainPair(String name, byte[] value, long flags) {
     JsonObject.Builder content = JsonObject.builder().put("key", name);
     String text = new String(value, UTF_8);
     if (Arrays.equals(text.getBytes(UTF_8), value)
-        && JsonValue.of(text).canonical().length <= MAX_TEXT_BYTES) {
+        && JsonValue.of(text).compact().getBytes(UTF_8).length <= MAX_TEXT_BYTES) {
       content.put("text", text);
     } else {
       content.put("base64", Base64.getEncoder().encodeToString(value));

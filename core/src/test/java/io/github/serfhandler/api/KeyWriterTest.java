@@ -270,9 +270,10 @@ class KeyWriterTest {
     assertThat(send("GET", "mail/db", "").statusCode()).isEqualTo(403);
   }
 
-  @Test
-  void keepsTheLongestValueOfConsulAlsoIfJsonWouldEscapeIt() throws Exception {
-    String value = "\0".repeat(512 * 1024);
+  @ParameterizedTest
+  @ValueSource(chars = {0, 0x7f, '"'})
+  void keepsTheLongestValueOfConsulAlsoIfJsonWouldEscapeIt(char escaped) throws Exception {
+    String value = String.valueOf(escaped).repeat(512 * 1024);
     assertThat(put("blob", value)).isEqualTo("true");
     assertThat(send("GET", "blob?raw", "").body().equals(value)).isTrue();
   }
