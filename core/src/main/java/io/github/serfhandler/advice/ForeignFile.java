@@ -25,6 +25,8 @@ public final class ForeignFile {
   private static final String CONSUL_CALL =
       "-? *(?:(?:range|with|if) +(?:\\$\\w+(?:, *\\$\\w+)? *:= *)?)?\\(?"
           + "(?:key|keyOrDefault|keyExists|ls|tree|service|secret|node|env) +[\"`]";
+  private static final String CONSUL_PIPE =
+      "\\{\\{[^}\\n]{0,200}\\| *(?:key|service|parseJSON|toJSON|toUpper|toLower)\\b";
   private static final String CONFD_CALL =
       "\\{\\{[^}\\n]{0,80}\\b(?:getvs?|gets?|getenv|lsdir) +[\"`(]";
   private static final String GO_ACTION =
@@ -46,7 +48,7 @@ public final class ForeignFile {
   private static final List<Kind> TEMPLATES =
       List.of(
           new Kind(
-              "\\{\\{" + CONSUL_CALL,
+              "\\{\\{" + CONSUL_CALL + "|" + CONSUL_PIPE,
               "looks like a template for consul-template"
                   + REWRITE
                   + ", or keep running consul-template against the HTTP API of serf-handler"),

@@ -2,6 +2,8 @@ package io.github.serfhandler.run;
 
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KvMapping;
+import io.github.serfhandler.config.PlainPair;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.VisibleFile;
 import io.github.serfhandler.files.Directories;
@@ -19,6 +21,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -118,13 +121,21 @@ public final class SupervisedPrograms implements KeyReaders {
             report ->
                 Problem.warning(
                         Kind.CONFIG,
-                        report.program()
-                            + " does not run with the newest "
-                            + Names.of(report.versions().keySet()))
+                        report.program() + " does not run with the newest " + describeKeys(report))
                     .because(report.reason())
                     .fix("correct the cause, or roll back: serf-handler config rollback"))
         .distinct()
         .toList();
+  }
+
+  /** Names the keys of a program. The stored names of pairs are hashes, so they are omitted. */
+  private static String describeKeys(Report report) {
+    Set<String> names = new LinkedHashSet<>();
+    for (String key : report.versions().keySet()) {
+      boolean isPair = KvMapping.configurationKey(key).filter(PlainPair::isKey).isPresent();
+      names.add(isPair ? "keys of its folders" : key);
+    }
+    return Names.of(names);
   }
 
   private List<Report> reports(String key) {

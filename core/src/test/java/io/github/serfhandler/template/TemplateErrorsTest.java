@@ -42,6 +42,7 @@ class TemplateErrorsTest {
       value = {
         "{{ range service \"web\" }}{{ .Address }}{{ end }}§a template for consul-template",
         "{{- key \"shop/db\" -}}§a template for consul-template",
+        "{{ \"shop/db\" | key }}§a template for consul-template",
         "port {{getv \"/shop/port\"}}§a template for confd",
         "host {{ .Values.host }}§a Go template",
         "{% if true %}a{% elif false %}b{% endif %}§a Jinja template",

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.commands.config;
 
+import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.NameRules;
@@ -36,5 +37,16 @@ final class PairNames {
         .findFirst()
         .or(() -> candidates.stream().filter(store::hasRecord).findFirst())
         .orElseGet(() -> ConfigCommands.key(invocation));
+  }
+
+  /** Fails if a new configuration key would hide a pair of the same name from Consul's clients. */
+  static void requireNoPair(Invocation invocation, Key key) {
+    Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
+    if (!Files.exists(key.file(confDir))
+        && Files.exists(PlainPair.key(key.product(), key.toString()).file(confDir))) {
+      throw new FailedException(
+          "cannot publish %s: a pair of Consul's KV API has this name; change it with consul kv put, or first delete it with: %s"
+              .formatted(key, LocalCopy.command("delete", key)));
+    }
   }
 }

@@ -41,6 +41,9 @@ final class PropertiesReader {
       String raw = lines.get(next++);
       int line = next;
       String part = withoutIndent(raw);
+      if (part.strip().matches("[#!]---")) {
+        result.warn(line, "separates documents in Spring Boot, but all of them are merged here");
+      }
       if (part.isEmpty() || part.startsWith("#") || part.startsWith("!")) {
         continue;
       }

@@ -153,6 +153,9 @@ public final class Publication {
       List<String> lines)
       throws InterruptedException {
     boolean isRolling = checkOptions(invocation);
+    if (content.isPresent()) {
+      PairNames.requireNoPair(invocation, key);
+    }
     try (SerfClient client = Wiring.client(invocation.settings())) {
       Publication publication = new Publication(invocation, command, base, client);
       Plan plan = publication.plan(key, content);

@@ -100,6 +100,7 @@ class InputFileTest {
           a.properties § A=qXzJ # b § qXzJ # b § # and what follows
           a.properties § A=${qXzJ} § ${qXzJ} § not expanded
           a.properties § A={{ qXzJ }} § {{ qXzJ }} § unrendered template
+          a.properties § #---¶A=qXzJ § qXzJ § separates documents
           a.properties § A qXzJ § qXzJ § has no = or :
           .env § A="a¶B=qXzJ" § a¶B=qXzJ § no quote is missing
           a.yml § A: '{{ key "qXzJ" }}' § {{ key "qXzJ" }} § consul-template

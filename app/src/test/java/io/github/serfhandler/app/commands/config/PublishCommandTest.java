@@ -9,6 +9,7 @@ import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.FleetIdentity;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PlainPair;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.SigningKey;
 import io.github.serfhandler.config.Trust;
@@ -68,6 +69,15 @@ class PublishCommandTest {
 
   private String conf() {
     return "--conf-dir=" + folder.resolve("conf");
+  }
+
+  @Test
+  void refusesToHideAPairOfTheSameName() throws IOException {
+    Path pair = PlainPair.key("shop", "shop/db").file(folder.resolve("conf"));
+    Files.createDirectories(pair.getParent());
+    Files.writeString(pair, "{\"_version\": 1, \"key\": \"shop/db\", \"text\": \"1\"}");
+    publish().assertFailed(1, "serf-handler config delete shop db");
+    fleet.assertNothingSent();
   }
 
   @Test
