@@ -106,7 +106,7 @@
                   <artifactId>preact</artifactId>
                   <version>${preact.version}</version>
                   <includes>**/preact.umd.js,**/hooks.umd.js,**/LICENSE</includes>
-                  <outputDirectory>${project.build.outputDirectory}/io/github/serfhandler/ui/preact</outputDirectory>
+                  <outputDirectory>${project.build.outputDirectory}/io/github/serfhandler/network/ui/preact</outputDirectory>
                   <fileMappers>
                     <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
                   </fileMappers>

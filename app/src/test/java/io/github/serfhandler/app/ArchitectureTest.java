@@ -2,8 +2,11 @@ package io.github.serfhandler.app;
 
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.targetOwner;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -13,16 +16,12 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import com.tngtech.archunit.library.Architectures;
 import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.wiring.LocalConfiguration;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.handler.LocalNode;
 import io.github.serfhandler.json.JsonValue;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Checks the dependencies between packages, in all modules. */
 @AnalyzeClasses(
@@ -40,152 +39,54 @@ class ArchitectureTest {
     }
   }
 
-  /**
-   * The packages that each package may use. All may use {@code util} and {@code advice}; {@code
-   * app} may use all.
-   */
-  private static final Map<String, List<String>> USES =
-      new TreeMap<>(
-          Map.ofEntries(
-              Map.entry("client", List.of()),
-              Map.entry("util", List.of("client")),
-              Map.entry("advice", List.of()),
-              Map.entry("http", List.of("client")),
-              Map.entry(
-                  "api",
-                  List.of(
-                      "client", "catalog", "files", "config", "health", "json", "http", "fleet")),
-              Map.entry(
-                  "ui",
-                  List.of(
-                      "client", "catalog", "files", "config", "health", "json", "http", "source",
-                      "events", "fleet", "problem", "api")),
-              Map.entry("exec", List.of("client")),
-              Map.entry("catalog", List.of("client", "json")),
-              Map.entry("render", List.of("client", "catalog")),
-              Map.entry(
-                  "template", List.of("client", "catalog", "render", "json", "config", "files")),
-              Map.entry("files", List.of("catalog", "exec", "json", "problem", "render")),
-              Map.entry("haproxy", List.of("client", "catalog", "render", "files", "problem")),
-              Map.entry(
-                  "discovery", List.of("client", "catalog", "json", "problem", "render", "files")),
-              Map.entry("dns", List.of("client", "catalog", "config")),
-              Map.entry("json", List.of()),
-              Map.entry("problem", List.of("json")),
-              Map.entry(
-                  "fleet",
-                  List.of(
-                      "client",
-                      "catalog",
-                      "config",
-                      "discovery",
-                      "files",
-                      "health",
-                      "json",
-                      "problem",
-                      "render")),
-              Map.entry("config", List.of("client", "catalog", "json", "render", "files")),
-              Map.entry("rule", List.of("client", "exec", "catalog", "json", "config", "files")),
-              Map.entry(
-                  "source",
-                  List.of(
-                      "client",
-                      "catalog",
-                      "discovery",
-                      "json",
-                      "problem",
-                      "config",
-                      "exec",
-                      "files",
-                      "http",
-                      "rollout")),
-              Map.entry(
-                  "run",
-                  List.of(
-                      "client", "catalog", "config", "exec", "files", "json", "problem", "render")),
-              Map.entry("converge", List.of("catalog", "json", "config")),
-              Map.entry(
-                  "rollout",
-                  List.of(
-                      "client", "catalog", "json", "config", "files", "health", "problem",
-                      "fleet")),
-              Map.entry(
-                  "sync",
-                  List.of(
-                      "client",
-                      "catalog",
-                      "discovery",
-                      "json",
-                      "config",
-                      "converge",
-                      "files",
-                      "http",
-                      "problem")),
-              Map.entry(
-                  "handler",
-                  List.of("client", "exec", "catalog", "discovery", "files", "json", "config")),
-              Map.entry(
-                  "events",
-                  List.of(
-                      "client",
-                      "catalog",
-                      "discovery",
-                      "json",
-                      "files",
-                      "handler",
-                      "health",
-                      "fleet",
-                      "problem",
-                      "record",
-                      "config")),
-              Map.entry(
-                  "record", List.of("client", "catalog", "discovery", "files", "json", "problem")),
-              Map.entry(
-                  "health",
-                  List.of(
-                      "record",
-                      "client",
-                      "catalog",
-                      "config",
-                      "discovery",
-                      "exec",
-                      "files",
-                      "json",
-                      "problem")),
-              Map.entry(
-                  "metrics",
-                  List.of(
-                      "client", "catalog", "discovery", "files", "http", "problem", "render"))));
-
   /** The type of a parameter in programs that were written with an earlier version. */
   @SuppressWarnings("deprecation")
   private static final Class<?> FORMER_BUFFER = io.github.serfhandler.render.Utf8Buffer.class;
 
-  @ArchTest static final ArchRule DATA_FLOWS_ONE_WAY = dataFlowsOneWay();
+  /** The foundation knows nothing of the product, and only {@code app} knows {@code app}. */
+  @ArchTest
+  static final ArchRule LAYERS_USE_ONLY_LOWER_LAYERS =
+      layeredArchitecture()
+          .consideringOnlyDependenciesInLayers()
+          .layer("foundation")
+          .definedBy(packages("client", "util", "json", "problem", "exec"))
+          .layer("model")
+          .definedBy(packages("catalog", "render", "files"))
+          .layer("subsystems")
+          .definedBy(
+              packages(
+                  "discovery",
+                  "haproxy",
+                  "template",
+                  "config",
+                  "source",
+                  "service",
+                  "cluster",
+                  "handler",
+                  "network"))
+          .layer("app")
+          .definedBy(packages("app"))
+          .whereLayer("foundation")
+          .mayNotAccessAnyLayer()
+          .whereLayer("model")
+          .mayOnlyAccessLayers("foundation")
+          .whereLayer("subsystems")
+          .mayOnlyAccessLayers("foundation", "model")
+          .ignoreDependency(JsonValue.class, FORMER_BUFFER);
 
-  private static ArchRule dataFlowsOneWay() {
-    Architectures.LayeredArchitecture rule =
-        layeredArchitecture()
-            .consideringOnlyDependenciesInLayers()
-            .layer("app")
-            .definedBy(ROOT + "app..");
-    for (String name : USES.keySet()) {
-      rule = rule.layer(name).definedBy(ROOT + name + "..");
-    }
-    for (Map.Entry<String, List<String>> entry : USES.entrySet()) {
-      List<String> uses = new ArrayList<>(entry.getValue());
-      if (!List.of("client", "util").contains(entry.getKey())) {
-        uses.addAll(List.of("util", "advice"));
-      }
-      rule =
-          uses.isEmpty()
-              ? rule.whereLayer(entry.getKey()).mayNotAccessAnyLayer()
-              : rule.whereLayer(entry.getKey()).mayOnlyAccessLayers(uses.toArray(String[]::new));
-    }
-    return rule.whereLayer("app")
-        .mayNotBeAccessedByAnyLayer()
-        .ignoreDependency(JsonValue.class, FORMER_BUFFER);
+  private static String[] packages(String... names) {
+    return Stream.of(names).map(name -> ROOT + name + "..").toArray(String[]::new);
   }
+
+  /** The client is a library that users can take alone. */
+  @ArchTest
+  static final ArchRule THE_CLIENT_USES_NO_OTHER_PACKAGE =
+      classes()
+          .that()
+          .resideInAPackage(ROOT + "client..")
+          .should()
+          .onlyDependOnClassesThat(
+              resideInAPackage(ROOT + "client..").or(resideOutsideOfPackage(ROOT + ".")));
 
   // The client counts as one package: its public and internal types use each other.
   @ArchTest
@@ -206,8 +107,8 @@ class ArchitectureTest {
       noClasses()
           .that()
           .haveNameNotMatching(
-              ".*\\.(CheckState|CheckStates|ServiceState|StateReport|ServiceFiles|ServiceMonitor"
-                  + "|LocalAnswers)")
+              ".*\\.(CheckState|CheckScheduler|ServiceState|StateReport|ServiceStatusFile|ServiceMonitor"
+                  + "|LocalResponses)")
           .should()
           .accessTargetWhere(target(name("unmaskedOutput").or(name("unmaskedReason"))));
 
@@ -221,47 +122,13 @@ class ArchitectureTest {
           .resideInAPackage(ROOT + "client.internal..");
 
   @ArchTest
-  static final ArchRule ONLY_COMMANDS_USE_ALL_PACKAGES =
-      layeredArchitecture()
-          .consideringOnlyDependenciesInLayers()
-          .layer("main")
-          .definedBy(ROOT + "app")
-          .layer("commands")
-          .definedBy(ROOT + "app.commands..")
-          .layer("cli")
-          .definedBy(ROOT + "app.cli..")
-          .layer("doctor")
-          .definedBy(ROOT + "app.doctor..")
-          .layer("dev")
-          .definedBy(ROOT + "app.dev..")
-          .layer("handlers")
-          .definedBy(ROOT + "app.handlers..")
-          .layer("wiring")
-          .definedBy(ROOT + "app.wiring..")
-          .layer("log")
-          .definedBy(ROOT + "app.log..")
-          .layer("settings")
-          .definedBy(ROOT + "app.settings..")
-          .layer("text")
-          .definedBy(ROOT + "app.text..")
-          .whereLayer("main")
-          .mayNotBeAccessedByAnyLayer()
-          .whereLayer("commands")
-          .mayOnlyBeAccessedByLayers("main")
-          .whereLayer("cli")
-          .mayOnlyBeAccessedByLayers("main", "commands")
-          .whereLayer("doctor")
-          .mayOnlyBeAccessedByLayers("commands")
-          .whereLayer("dev")
-          .mayOnlyBeAccessedByLayers("commands", "doctor")
-          .whereLayer("handlers")
-          .mayOnlyBeAccessedByLayers("commands", "doctor")
-          .whereLayer("wiring")
-          .mayOnlyBeAccessedByLayers("commands", "doctor")
-          .whereLayer("log")
-          .mayOnlyBeAccessedByLayers("commands")
-          .whereLayer("settings")
-          .mayOnlyBeAccessedByLayers("main", "commands", "cli", "doctor", "handlers", "wiring");
+  static final ArchRule ONLY_THE_ENTRY_POINTS_USE_COMMANDS =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(ROOT + "app", ROOT + "app.commands..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage(ROOT + "app.commands..");
 
   /** {@code LocalNode} has a default for the nodes in the tests of users. */
   @ArchTest
@@ -296,7 +163,7 @@ class ArchitectureTest {
           .that()
           .haveNameNotMatching(
               ROOT.replace(".", "\\.")
-                  + "(app\\.settings\\.SettingsFile|source\\.(EarlierYaml|Yaml)|advice\\.Yaml).*")
+                  + "(app\\.settings\\.SettingsFile|source\\.(LegacyYaml|Yaml)|util\\.advice\\.Yaml).*")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.snakeyaml..");
@@ -306,7 +173,8 @@ class ArchitectureTest {
       noClasses()
           .that()
           .haveNameNotMatching(
-              ROOT.replace(".", "\\.") + "rule\\.Schema(Validator|Errors|Limits|Node).*")
+              ROOT.replace(".", "\\.")
+                  + "config\\.validation\\.Schema(Validator|Errors|Limits|Node).*")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("dev.harrel..");
@@ -324,7 +192,7 @@ class ArchitectureTest {
   static final ArchRule ONLY_THE_HTTP_SERVER_USES_ITS_LIBRARY =
       noClasses()
           .that()
-          .resideOutsideOfPackage(ROOT + "http..")
+          .resideOutsideOfPackage(ROOT + "util.http..")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.eclipse.jetty..");
@@ -333,7 +201,7 @@ class ArchitectureTest {
   static final ArchRule ONLY_THE_DNS_SERVER_USES_THE_DNS_LIBRARY =
       noClasses()
           .that()
-          .resideOutsideOfPackage(ROOT + "dns..")
+          .resideOutsideOfPackage(ROOT + "network.dns..")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.xbill..");
@@ -342,7 +210,7 @@ class ArchitectureTest {
   static final ArchRule ONLY_METRICS_USE_THE_METRICS_LIBRARY =
       noClasses()
           .that()
-          .resideOutsideOfPackage(ROOT + "metrics..")
+          .resideOutsideOfPackage(ROOT + "network.metrics..")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("io.prometheus..");

@@ -147,7 +147,8 @@ class TrainingIT {
     assertThat(dig.out()).contains("node1");
     assertThat(agent.signal("TERM").status()).isZero();
     assertThat(classes("start"))
-        .filteredOn(name -> name.matches("io.github.serfhandler.(api|dns|http).*"))
+        .filteredOn(
+            name -> name.matches("io.github.serfhandler.(network.api|network.dns|util.http).*"))
         .hasSizeGreaterThan(50)
         .isSubsetOf(trained);
   }

@@ -13,7 +13,7 @@ import io.github.serfhandler.discovery.ProductSelection;
 import io.github.serfhandler.files.DebounceDelay;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.ManagedFiles;
+import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.render.Renderer;
 import io.github.serfhandler.template.TemplateRenderer;
 import io.github.serfhandler.util.Utf8Buffer;

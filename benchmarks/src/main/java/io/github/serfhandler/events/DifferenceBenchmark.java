@@ -3,6 +3,7 @@ package io.github.serfhandler.events;
 import io.github.serfhandler.benchmarks.Crowd;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberEvent;
+import io.github.serfhandler.handler.dispatch.MemberDifference;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

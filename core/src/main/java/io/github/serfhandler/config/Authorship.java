@@ -46,7 +46,7 @@ public record Authorship(String by, String message) {
   }
 
   /** Returns this, and then less and less of it, for a message that is short of room. */
-  List<Authorship> shorterForms() {
+  public List<Authorship> shorterForms() {
     return by.isEmpty() && message.isEmpty()
         ? List.of(this)
         : List.of(this, new Authorship(by, ""), UNKNOWN);

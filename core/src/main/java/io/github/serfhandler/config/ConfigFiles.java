@@ -3,10 +3,10 @@ package io.github.serfhandler.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.catalog.NameRules;
-import io.github.serfhandler.config.DeletionArchive.Deletion;
+import io.github.serfhandler.config.TombstoneArchive.Deletion;
 import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.WriteBatch;
 import io.github.serfhandler.render.DefaultNames;
@@ -36,14 +36,14 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <ul>
  *   <li>{@code PRODUCT/KEY.json}: the configuration for users and programs;
- *   <li>{@code .serf-handler/config/PRODUCT/KEY.record}: its versions, see {@link RecordFile};
+ *   <li>{@code .serf-handler/config/PRODUCT/KEY.record}: its versions, see {@link KeyHistoryFile};
  *   <li>{@code KEY.edited} beside the record: an edited file that an update replaced;
- *   <li>{@code KEY.turn} beside the record: a lent version, see {@link LentFile};
+ *   <li>{@code KEY.turn} beside the record: a lent version, see {@link StagingFile};
  *   <li>{@code KEY.offer} beside the record: what {@code KEY.json} becomes if a long version is
  *       lent to this node, or is published;
  *   <li>{@code KEY.record.broken} beside the record: a record that could not be read. Another
  *       version of this program may be able to, see {@link #readSetAside};
- *   <li>instead of all these, if it was deleted long ago, a line in the {@link DeletionArchive}.
+ *   <li>instead of all these, if it was deleted long ago, a line in the {@link TombstoneArchive}.
  * </ul>
  *
  * <p>Each method that writes is one atomic step. Tests end the process between any two of them.
@@ -64,7 +64,7 @@ class ConfigFiles {
   private final FileStore store;
   private final WriteBatch batch;
   private volatile OptionalInt mode;
-  private final DeletionArchive archive;
+  private final TombstoneArchive archive;
 
   /**
    * By product, until the next {@link #sync}: to read the directory for each file would be slow.
@@ -81,13 +81,13 @@ class ConfigFiles {
    */
   ConfigFiles(Path confDir, FileStore store, OptionalInt mode) {
     this.confDir = confDir;
-    this.records = confDir.resolve(OwnFile.FOLDER).resolve(RECORDS);
+    this.records = confDir.resolve(StateFile.FOLDER).resolve(RECORDS);
     this.store = store;
     this.batch = store.batch();
     this.mode = mode;
     this.archive =
-        new DeletionArchive(store, confDir.resolve(OwnFile.FOLDER).resolve("deleted-keys"));
-    this.maxKeys = confDir.resolve(OwnFile.FOLDER).resolve("max-keys");
+        new TombstoneArchive(store, confDir.resolve(StateFile.FOLDER).resolve("deleted-keys"));
+    this.maxKeys = confDir.resolve(StateFile.FOLDER).resolve("max-keys");
   }
 
   void mode(OptionalInt ofNewFiles) {
@@ -246,16 +246,16 @@ class ConfigFiles {
     return names;
   }
 
-  Optional<RecordFile> readRecord(Key key) throws RecordFile.BrokenException {
-    return RecordFile.read(store, record(key));
+  Optional<KeyHistoryFile> readRecord(Key key) throws KeyHistoryFile.BrokenException {
+    return KeyHistoryFile.read(store, record(key));
   }
 
   /**
    * Returns the lent version of a key, also one that was given back; empty if this version or a
    * newer one is published.
    */
-  Optional<LentFile> readLent(Key key, Optional<RecordFile> record) {
-    return LentFile.read(store, lent(key))
+  Optional<StagingFile> readLent(Key key, Optional<KeyHistoryFile> record) {
+    return StagingFile.read(store, lent(key))
         .filter(
             file ->
                 record.isEmpty()
@@ -293,7 +293,7 @@ class ConfigFiles {
     boolean unused = batch.remove(beside(key, OFFERED));
   }
 
-  void writeLent(Key key, LentFile file) {
+  void writeLent(Key key, StagingFile file) {
     batch.writePrivate(lent(key), ByteBuffer.wrap(file.bytes()));
   }
 
@@ -315,7 +315,7 @@ class ConfigFiles {
     return FileFingerprint.of(lent(key)).timeNanos() / 1_000_000;
   }
 
-  DeletionArchive archive() {
+  TombstoneArchive archive() {
     return archive;
   }
 
@@ -337,10 +337,10 @@ class ConfigFiles {
   Optional<Deletion> deletion(Key key) {
     try {
       return readRecord(key)
-          .map(RecordFile::newest)
+          .map(KeyHistoryFile::newest)
           .filter(newest -> newest.version().deleted())
           .map(newest -> new Deletion(key, newest));
-    } catch (RecordFile.BrokenException e) {
+    } catch (KeyHistoryFile.BrokenException e) {
       return Optional.empty(); // Reported when its product is read.
     }
   }
@@ -405,9 +405,9 @@ class ConfigFiles {
    * read those of version 1, and the other way round. Empty if something has happened to the key
    * since: somebody removed its file or put a newer one there.
    */
-  Optional<RecordFile> readSetAside(Key key) {
+  Optional<KeyHistoryFile> readSetAside(Key key) {
     try {
-      Optional<RecordFile> record = RecordFile.read(store, beside(key, RECORD + BROKEN));
+      Optional<KeyHistoryFile> record = KeyHistoryFile.read(store, beside(key, RECORD + BROKEN));
       if (record.isEmpty()) {
         return record;
       }
@@ -420,7 +420,7 @@ class ConfigFiles {
               : file.isPresent()
                   && file.update().map(u -> u.version().number()).orElse(0L) <= newest.number();
       return isUnchanged ? record : Optional.empty();
-    } catch (RecordFile.BrokenException | RejectedException e) {
+    } catch (KeyHistoryFile.BrokenException | RejectedException e) {
       return Optional.empty(); // It stays for people to look at.
     }
   }
@@ -430,7 +430,7 @@ class ConfigFiles {
     batch.rename(beside(key, RECORD + BROKEN), record(key));
   }
 
-  void writeRecord(Key key, RecordFile record) {
+  void writeRecord(Key key, KeyHistoryFile record) {
     batch.writePrivate(record(key), ByteBuffer.wrap(record.bytes()));
   }
 

@@ -1,7 +1,7 @@
 package io.github.serfhandler.config;
 
 import io.github.serfhandler.files.Directories;
-import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.util.FileLock;
 import java.io.IOException;
@@ -30,7 +30,7 @@ final class ConfigLock {
   private @Nullable FileLock held;
 
   ConfigLock(Path confDir, Duration timeout) {
-    this.file = confDir.resolve(OwnFile.FOLDER).resolve("config.lock");
+    this.file = confDir.resolve(StateFile.FOLDER).resolve("config.lock");
     this.timeout = timeout;
   }
 

@@ -2,6 +2,7 @@ package io.github.serfhandler.config;
 
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.ConfigStore.Drift;
+import io.github.serfhandler.config.legacy.LegacyStatusFormat;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
@@ -176,7 +177,7 @@ public record ConfigStatus(
         new KeyStatus(Optional.empty(), "", Optional.empty(), Optional.empty(), false, 0, "");
 
     private KeyStatus knowing(Version known) {
-      Optional<Version> whole = version.map(own -> FirstStatusFormat.complete(own, known));
+      Optional<Version> whole = version.map(own -> LegacyStatusFormat.complete(own, known));
       return new KeyStatus(
           whole, drift, rejected, signature, fromStore, time, reason, order, takenBack, previous,
           isPlanned);
@@ -204,7 +205,7 @@ public record ConfigStatus(
 
   /** Returns the payload of the answer to a question of the first format. */
   byte[] firstPayload() {
-    return payload(FirstStatusFormat::json, /* asEarlier= */ true);
+    return payload(LegacyStatusFormat::json, /* asEarlier= */ true);
   }
 
   private byte[] payload(Function<KeyStatus, JsonObject> keyFormat, boolean asEarlier) {
@@ -315,8 +316,8 @@ public record ConfigStatus(
   }
 
   private static KeyStatus key(JsonObject key) {
-    if (FirstStatusFormat.isAnswer(key)) {
-      return FirstStatusFormat.key(key);
+    if (LegacyStatusFormat.isAnswer(key)) {
+      return LegacyStatusFormat.key(key);
     }
     Optional<Version> version = Optional.empty();
     if (key.member("v").isPresent()) {

@@ -1,8 +1,8 @@
 package io.github.serfhandler.config;
 
-import io.github.serfhandler.config.DeletionArchive.Deletion;
-import io.github.serfhandler.config.RecordFile.BrokenException;
-import io.github.serfhandler.config.RecordFile.NewerFormatException;
+import io.github.serfhandler.config.KeyHistoryFile.BrokenException;
+import io.github.serfhandler.config.KeyHistoryFile.NewerFormatException;
+import io.github.serfhandler.config.TombstoneArchive.Deletion;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
@@ -107,7 +107,7 @@ public final class ConfigStore {
    * @param record the versions; empty if no update has come yet
    * @param lent a version that is not published yet, or was given back
    */
-  record StoredKey(Optional<RecordFile> record, VisibleFile file, Optional<LentFile> lent) {
+  record StoredKey(Optional<KeyHistoryFile> record, VisibleFile file, Optional<StagingFile> lent) {
     /** Returns the version that an update has to exceed; null if there is neither. */
     @Nullable Version version() {
       if (record.isPresent()) {
@@ -118,7 +118,7 @@ public final class ConfigStore {
 
     /** Returns the mode and owner for a missing file; empty for the default. */
     String access() {
-      return record.map(RecordFile::access).orElse("");
+      return record.map(KeyHistoryFile::access).orElse("");
     }
 
     /** Returns the state; {@code BEHIND} if the file is missing or older, as after a crash. */
@@ -306,7 +306,7 @@ public final class ConfigStore {
     lock.acquire();
     try {
       UpdateTransaction transaction =
-          new UpdateTransaction(this, files, history, time, RecordFile.origin(origin));
+          new UpdateTransaction(this, files, history, time, KeyHistoryFile.origin(origin));
       for (Update update : updates) {
         transaction.add(update);
       }
@@ -327,7 +327,7 @@ public final class ConfigStore {
   public void lend(Update update, LentVersion lent) throws InterruptedException {
     lock.acquire();
     try {
-      new Lending(this, files).lend(update, lent).ifPresent(notices);
+      new Staging(this, files).lend(update, lent).ifPresent(notices);
     } finally {
       lock.release();
     }
@@ -341,7 +341,7 @@ public final class ConfigStore {
   public boolean giveBack(Key key, String fault) throws InterruptedException {
     lock.acquire();
     try {
-      boolean wasLent = new Lending(this, files).giveBack(key, fault);
+      boolean wasLent = new Staging(this, files).giveBack(key, fault);
       if (wasLent) {
         files.touchLent(key, clock.millis());
       }
@@ -403,7 +403,7 @@ public final class ConfigStore {
   /** Returns the lent version of a key, or one that was given back and not replaced since. */
   public Optional<LentVersion> lent(Key key) {
     try {
-      return files.readLent(key, files.readRecord(key)).map(LentFile::lent);
+      return files.readLent(key, files.readRecord(key)).map(StagingFile::lent);
     } catch (BrokenException e) {
       return Optional.empty(); // Reported when its product is read.
     }
@@ -430,7 +430,7 @@ public final class ConfigStore {
   public List<Entry> history(Key key) throws InterruptedException {
     files.checkProduct(key.product());
     try {
-      Optional<RecordFile> record = files.readRecord(key);
+      Optional<KeyHistoryFile> record = files.readRecord(key);
       if (record.isEmpty() && files.readSetAside(key).isPresent()) {
         KeyState unused = repair(key);
         record = files.readRecord(key);
@@ -472,14 +472,14 @@ public final class ConfigStore {
   public Optional<JsonObject> content(Key key, Version version) throws InterruptedException {
     files.checkProduct(key.product());
     try {
-      Optional<RecordFile> record = files.readRecord(key);
+      Optional<KeyHistoryFile> record = files.readRecord(key);
       Optional<JsonObject> content = content(record, version);
       return content.isPresent()
           ? content
           : files
               .readLent(key, record)
               .filter(file -> file.lent().version().equals(version))
-              .flatMap(LentFile::content)
+              .flatMap(StagingFile::content)
               .or(() -> offered(key, version));
     } catch (BrokenException e) {
       lock.acquire(); // Another process may have replaced it meanwhile.
@@ -501,7 +501,7 @@ public final class ConfigStore {
         .flatMap(Update::content);
   }
 
-  private static Optional<JsonObject> content(Optional<RecordFile> record, Version version)
+  private static Optional<JsonObject> content(Optional<KeyHistoryFile> record, Version version)
       throws BrokenException {
     int index = record.isEmpty() || version.deleted() ? -1 : record.get().indexOf(version);
     return index < 0 ? Optional.empty() : Optional.of(record.get().content(index));
@@ -750,7 +750,7 @@ public final class ConfigStore {
 
   private Optional<Entry> newestEntry(Key key) {
     try {
-      return files.readRecord(key).map(RecordFile::newest);
+      return files.readRecord(key).map(KeyHistoryFile::newest);
     } catch (BrokenException | StoreException e) {
       return Optional.empty(); // Reported already.
     }
@@ -760,7 +760,7 @@ public final class ConfigStore {
 
   /** Reads a key. A record that cannot be read is renamed and reported, and counts as missing. */
   StoredKey read(Key key) {
-    Optional<RecordFile> record = Optional.empty();
+    Optional<KeyHistoryFile> record = Optional.empty();
     try {
       record = files.readRecord(key);
       if (record.isEmpty()) {
@@ -781,7 +781,7 @@ public final class ConfigStore {
   }
 
   /** The same without a look for a lent version if the file shows the published one. */
-  private StoredKey shown(Key key, Optional<RecordFile> record) {
+  private StoredKey shown(Key key, Optional<KeyHistoryFile> record) {
     VisibleFile file = files.readFile(key);
     boolean isPublished =
         record.isPresent()
@@ -791,7 +791,7 @@ public final class ConfigStore {
         record, file, isPublished ? Optional.empty() : files.readLent(key, record));
   }
 
-  private StoredKey stored(Key key, Optional<RecordFile> record) {
+  private StoredKey stored(Key key, Optional<KeyHistoryFile> record) {
     return new StoredKey(record, files.readFile(key), files.readLent(key, record));
   }
 

@@ -1,7 +1,7 @@
 package io.github.serfhandler.config;
 
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.util.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ public final class FleetIdentity {
 
   /** Returns the identity stored in a configuration directory; it may not be known yet. */
   public static FleetIdentity remembered(Path confDir, FileStore store) {
-    return new FleetIdentity("", store, confDir.resolve(OwnFile.FOLDER).resolve(FILE));
+    return new FleetIdentity("", store, confDir.resolve(StateFile.FOLDER).resolve(FILE));
   }
 
   /** Returns the identity that a valid signature names; empty if it names none. */
@@ -54,7 +54,7 @@ public final class FleetIdentity {
   }
 
   /** Returns the text of a new identity. */
-  static String random() {
+  public static String random() {
     byte[] bytes = new byte[BYTES];
     new SecureRandom().nextBytes(bytes);
     return encode(bytes);

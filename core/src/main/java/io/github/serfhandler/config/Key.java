@@ -26,7 +26,7 @@ public record Key(String product, String name) implements Comparable<Key>, KeySe
   }
 
   /** Returns the name if it is legal. */
-  static String requireName(String what, String name) {
+  public static String requireName(String what, String name) {
     try {
       return NameRules.requireLegal(what, name);
     } catch (IllegalArgumentException e) {

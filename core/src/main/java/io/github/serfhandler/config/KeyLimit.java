@@ -1,6 +1,6 @@
 package io.github.serfhandler.config;
 
-import io.github.serfhandler.config.DeletionArchive.Deletion;
+import io.github.serfhandler.config.TombstoneArchive.Deletion;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,8 @@
 package io.github.serfhandler.config;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.kv.KvMapping;
+import io.github.serfhandler.config.kv.PlainPair;
 
 /**
  * A folder of Consul's KV API: all keys whose names start with a prefix. Immutable.

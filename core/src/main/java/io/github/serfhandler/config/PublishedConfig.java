@@ -2,6 +2,7 @@ package io.github.serfhandler.config;
 
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.NaturalOrder;
+import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
@@ -86,13 +87,13 @@ public final class PublishedConfig {
       return content;
     }
     try {
-      Optional<RecordFile> record = files.readRecord(key);
+      Optional<KeyHistoryFile> record = files.readRecord(key);
       boolean isTried =
           files.readLent(key, record).filter(file -> !file.lent().isReturned()).isPresent();
       boolean isOrdered =
           isTried || (record.isPresent() && !record.get().newest().order().isEmpty());
       return isOrdered ? content : content.sorted();
-    } catch (RecordFile.BrokenException e) {
+    } catch (KeyHistoryFile.BrokenException e) {
       return content.sorted(); // The store repairs and reports it.
     }
   }
@@ -101,11 +102,11 @@ public final class PublishedConfig {
   boolean isDeleted(Key key) {
     for (ConfigFiles files : directories) {
       try {
-        Optional<RecordFile> record = files.readRecord(key);
+        Optional<KeyHistoryFile> record = files.readRecord(key);
         if (record.isPresent() && record.get().newest().version().deleted()) {
           return true;
         }
-      } catch (RecordFile.BrokenException e) {
+      } catch (KeyHistoryFile.BrokenException e) {
         return false; // The store repairs and reports it.
       }
     }

@@ -5,6 +5,8 @@ import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.ConfigStatus.ProductStatus;
 import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.ConfigStore.KeyState;
+import io.github.serfhandler.config.legacy.LegacyStatusFormat;
+import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.util.Sha256;
@@ -482,7 +484,8 @@ public final class Replica {
    * @param signature over {@link Preview#SIGNED_TEXT}
    * @param update empty if there is no content to check
    */
-  Preview preview(Key key, Version version, Optional<String> signature, Optional<Update> update)
+  public Preview preview(
+      Key key, Version version, Optional<String> signature, Optional<Update> update)
       throws InterruptedException {
     try {
       checkTurn(key, version, Preview.SIGNED_TEXT, signature);
@@ -639,10 +642,10 @@ public final class Replica {
   /** Answers a query for the status in the form in which it is asked, as {@link #status}. */
   public Optional<byte[]> answerStatus(String question, Set<String> products)
       throws InterruptedException {
-    if (!FirstStatusFormat.isQuestion(question)) {
+    if (!LegacyStatusFormat.isQuestion(question)) {
       return status(question, products).map(ConfigStatus::payload);
     }
-    return status(FirstStatusFormat.subject(question), products).map(ConfigStatus::firstPayload);
+    return status(LegacyStatusFormat.subject(question), products).map(ConfigStatus::firstPayload);
   }
 
   /**

@@ -10,9 +10,9 @@ import java.util.Base64;
  * <p>Signatures of the first format have no fleet: {@link #NO_FLEET} stands for it. {@link
  * FleetIdentity} says where they are accepted.
  */
-final class SignatureFormat {
+public final class SignatureFormat {
   /** Fleet of a signature of the first format. */
-  static final String NO_FLEET = "";
+  public static final String NO_FLEET = "";
 
   private static final int FIRST_LENGTH = 86;
 
@@ -47,7 +47,7 @@ final class SignatureFormat {
     return true;
   }
 
-  static String format(String fleet, byte[] signature) {
+  public static String format(String fleet, byte[] signature) {
     return fleet + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
   }
 
@@ -69,7 +69,7 @@ final class SignatureFormat {
    *
    * @param turn who may take it; empty for a publication
    */
-  static byte[] signedBytes(String fleet, Key key, Version version, String turn) {
+  public static byte[] signedBytes(String fleet, Key key, Version version, String turn) {
     String state = version.deleted() ? "deleted" : version.sha256();
     String number = Long.toString(version.number());
     String purpose = fleet.equals(NO_FLEET) ? FIRST_PURPOSE : PURPOSE + "\n" + fleet;

@@ -1,10 +1,10 @@
 package io.github.serfhandler.config;
 
-import io.github.serfhandler.advice.SuspectText;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.advice.SuspectText;
 import java.util.List;
 import java.util.Map;
 

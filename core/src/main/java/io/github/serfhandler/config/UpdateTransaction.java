@@ -2,6 +2,7 @@ package io.github.serfhandler.config;
 
 import io.github.serfhandler.config.ConfigStore.StoredKey;
 import io.github.serfhandler.config.UpdateResult.Result;
+import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
@@ -82,7 +83,7 @@ final class UpdateTransaction {
     Entry entry = entry(update, origin, content);
     files.check(key);
     StoredKey stored = store.read(key);
-    Optional<RecordFile> record = stored.record();
+    Optional<KeyHistoryFile> record = stored.record();
     if (record.isEmpty() && isOldDeletion(update)) {
       return;
     }
@@ -95,7 +96,7 @@ final class UpdateTransaction {
         ConfigStore.KeyState unused = store.complete(key, stored);
       } else if (update.version().equals(version)) { // From now on the file has a record.
         store.limit().add(key, this);
-        files.writeRecord(key, RecordFile.of(entry, content));
+        files.writeRecord(key, KeyHistoryFile.of(entry, content));
         files.sync();
       }
       results.add(new UpdateResult(Result.OLDER_OR_EQUAL, version, notice));
@@ -114,13 +115,13 @@ final class UpdateTransaction {
     if (kept.isPresent()) {
       notice = Optional.of(notice.isPresent() ? notice.get() + "; " + kept.get() : kept.get());
     }
-    RecordFile next;
+    KeyHistoryFile next;
     if (record.isPresent()) {
       next = record.get().with(entry, content, history);
     } else if (file.update().isPresent() && stored.lent().isEmpty()) {
       next = recordOf(file.update().get()).with(entry, content, history);
     } else {
-      next = RecordFile.of(entry, content);
+      next = KeyHistoryFile.of(entry, content);
     }
     next = next.withAccess(FileStore.access(files.file(key)));
     pending.add(new Write(results.size(), update, bytes, next, stored.lent().isPresent()));
@@ -146,7 +147,7 @@ final class UpdateTransaction {
     Version deleted = deletion.get().version();
     if (!update.version().equals(deleted)) {
       // A node still has the key. With a record, this one tells it of the deletion.
-      files.writeRecord(key, RecordFile.of(deletion.get(), NOTHING));
+      files.writeRecord(key, KeyHistoryFile.of(deletion.get(), NOTHING));
       files.sync();
     }
     results.add(new UpdateResult(Result.OLDER_OR_EQUAL, deleted, Optional.empty()));
@@ -154,9 +155,9 @@ final class UpdateTransaction {
   }
 
   /** Returns a record of the version that a file without a record contains. */
-  private RecordFile recordOf(Update update) {
+  private KeyHistoryFile recordOf(Update update) {
     byte[] content = update.content().orElse(JsonObject.EMPTY).line();
-    return RecordFile.of(entry(update, "the file", content), content);
+    return KeyHistoryFile.of(entry(update, "the file", content), content);
   }
 
   private Entry entry(Update update, String from, byte[] content) {
@@ -284,14 +285,14 @@ final class UpdateTransaction {
     final int index;
     final Update update;
     final byte[] bytes;
-    final RecordFile record;
+    final KeyHistoryFile record;
     boolean isRecorded;
     @Nullable StoreException failure;
 
     /** Whether a lent version ends with this one. */
     final boolean hasLent;
 
-    Write(int index, Update update, byte[] bytes, RecordFile record, boolean hasLent) {
+    Write(int index, Update update, byte[] bytes, KeyHistoryFile record, boolean hasLent) {
       this.index = index;
       this.update = update;
       this.bytes = bytes;

@@ -3,7 +3,7 @@ package io.github.serfhandler.discovery;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.TagProblem;
 import io.github.serfhandler.client.SerfException;
-import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
@@ -24,10 +24,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Logs each change that a {@link Follower} finds, once, and keeps the state in {@link
+ * Logs each change that a {@link MembershipPoller} finds, once, and keeps the state in {@link
  * #STATUS_FILE}. Not thread-safe, except {@link #problems}.
  */
-public final class ChangeLogger implements FollowListener {
+public final class ChangeLogger implements SnapshotListener {
   /** The name of the file in {@link Discovery#OWN_FOLDER}. */
   public static final String STATUS_FILE = "status.json";
 
@@ -37,7 +37,7 @@ public final class ChangeLogger implements FollowListener {
   private final Clock clock;
   private final String agentAddr;
   private final String settings;
-  private final OwnFile file;
+  private final StateFile file;
   private final Optional<Function<Snapshot, List<String>>> checks;
 
   private String state = "starting";
@@ -75,7 +75,7 @@ public final class ChangeLogger implements FollowListener {
       Clock clock,
       String agentAddr,
       String settings,
-      OwnFile file,
+      StateFile file,
       Optional<Function<Snapshot, List<String>>> checks) {
     this.log = log;
     this.clock = clock;

@@ -19,12 +19,12 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.ManagedFile;
 import io.github.serfhandler.files.Originals;
-import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.WriteBatch;
 import io.github.serfhandler.files.WriteResult;
+import io.github.serfhandler.files.managed.ManagedFile;
 import io.github.serfhandler.render.MissingInputException;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.util.Utf8Buffer;
@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Discovery {
   /** The folder for the state of serf-handler, below the configuration directory. */
-  public static final String OWN_FOLDER = OwnFile.FOLDER;
+  public static final String OWN_FOLDER = StateFile.FOLDER;
 
   private static final int MAX_PRODUCTS_BYTES = 1 << 20;
 
@@ -183,12 +183,12 @@ public final class Discovery {
    * Updates the files, for a process that does so again after {@link PassResult#nextChange}. The
    * listeners get the snapshot before the files are written.
    */
-  PassResult pass(String agentName, Catalog catalog, List<FollowListener> listeners) {
+  PassResult pass(String agentName, Catalog catalog, List<SnapshotListener> listeners) {
     return pass(agentName, catalog, /* isOnce= */ false, listeners);
   }
 
   private PassResult pass(
-      String agentName, Catalog catalog, boolean isOnce, List<FollowListener> listeners) {
+      String agentName, Catalog catalog, boolean isOnce, List<SnapshotListener> listeners) {
     Instant now = guardTime();
     Snapshot snapshot = snapshot(agentName, catalog, guard, isOnce, now);
     // The names first: the first call of a record's equals takes 40 ms, which members would pay.
@@ -196,7 +196,7 @@ public final class Discovery {
       snapshot = last; // Later comparisons see at once that they are the same.
     }
     last = snapshot;
-    for (FollowListener listener : listeners) {
+    for (SnapshotListener listener : listeners) {
       listener.read(snapshot);
     }
     List<Path> updated = new ArrayList<>();

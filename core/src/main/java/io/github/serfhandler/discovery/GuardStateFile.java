@@ -11,6 +11,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.discovery.legacy.LegacyGuardFormat;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.util.Addresses;
@@ -74,7 +75,7 @@ public final class GuardStateFile {
       Optional<byte[]> bytes = store.read(file, MAX_BYTES);
       if (bytes.isPresent()) {
         String text = new String(bytes.get(), UTF_8);
-        isFirstFormat = FirstGuardFormat.isOf(text);
+        isFirstFormat = LegacyGuardFormat.isOf(text);
         last = parse(text);
         fingerprint = FileFingerprint.of(file);
       }
@@ -200,8 +201,8 @@ public final class GuardStateFile {
   }
 
   static GuardState parse(String text) {
-    if (FirstGuardFormat.isOf(text)) {
-      return FirstGuardFormat.parse(text);
+    if (LegacyGuardFormat.isOf(text)) {
+      return LegacyGuardFormat.parse(text);
     }
     if (!text.startsWith(HEADER) || !text.endsWith("\n" + END)) {
       throw new IllegalArgumentException("it is incomplete or of another version");

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * #problems}). A conflict is over when the other machine has joined with another name, or when its
  * attempts have stopped.
  */
-public final class NameConflict implements FollowListener, AutoCloseable {
+public final class NameConflict implements SnapshotListener, AutoCloseable {
   private static final Duration NEW = Duration.ofSeconds(10);
 
   /**

@@ -43,7 +43,7 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
   }
 
   /** Returns the mode of a file without the rights of all users; 0600 if it cannot be read. */
-  static int withoutOthers(Path file) {
+  public static int withoutOthers(Path file) {
     try {
       return FileStat.read(file).permissions() & ~0007;
     } catch (IOException e) {
@@ -70,7 +70,7 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
   }
 
   /** Returns whether a file, which is no link, has all of it. */
-  boolean isSet(Path file) throws IOException {
+  public boolean isSet(Path file) throws IOException {
     if (mode.isPresent() && mode.getAsInt() != permissions(file)) {
       return false;
     }

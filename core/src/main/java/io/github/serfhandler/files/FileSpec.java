@@ -67,12 +67,12 @@ public record FileSpec(
   }
 
   /** Returns whether changes are written at once, without a check or a reload. */
-  boolean isSimple() {
+  public boolean isSimple() {
     return check.isEmpty() && reload.isEmpty() && live.isEmpty() && waits.isNone();
   }
 
   /** Returns whether what its programs print must not be in the log. */
-  boolean hidesOutput() {
+  public boolean hidesOutput() {
     return !logsOutput || renderer.isSecret();
   }
 

@@ -101,7 +101,7 @@ public final class FileStore {
    * <p>The staged file has the mode and owner of the target. For a file in a directory that is not
    * writable, it is a private file in the directory for temporary files.
    */
-  Optional<StagedFile> stage(Path file, ByteBuffer bytes, StagedFile.Options options) {
+  public Optional<StagedFile> stage(Path file, ByteBuffer bytes, StagedFile.Options options) {
     try {
       SafePath target = target(file);
       Optional<FileStat> existing = FileStat.of(target.file());

@@ -48,7 +48,7 @@ public final class Originals {
    * Returns the name of a block for the process with this folder alone, where several keep one in
    * the same file: its configuration directory.
    */
-  String blockName() {
+  public String blockName() {
     return blockName(list.resolve("../.."));
   }
 
@@ -62,7 +62,7 @@ public final class Originals {
    *
    * @param replaces whether the file gets a new inode, so that a hard link is a copy
    */
-  synchronized void keep(Path target, boolean replaces) {
+  public synchronized void keep(Path target, boolean replaces) {
     try {
       if (!written.isEmpty() && Files.notExists(list)) { // Somebody has removed our folder.
         for (Path own : written) {
@@ -117,7 +117,8 @@ public final class Originals {
    * @param reason why nobody needs it any more
    * @param inPlace whether the file must keep its inode
    */
-  synchronized boolean remove(Path target, String reason, boolean inPlace, WriteBatch batch) {
+  public synchronized boolean remove(
+      Path target, String reason, boolean inPlace, WriteBatch batch) {
     try {
       Path file = SafePath.of(target).file();
       Optional<FileStat> existing = FileStat.of(file);
@@ -156,17 +157,17 @@ public final class Originals {
   }
 
   /** Returns the journal for overwriting a file in place. */
-  OverwriteJournal journal(Path target) {
+  public OverwriteJournal journal(Path target) {
     return new OverwriteJournal(store, target, own("overwriting-", target));
   }
 
   /** Returns the file of serf-handler that remembers what a file itself cannot show. */
-  Path memory(Path target) {
+  public Path memory(Path target) {
     return own("services-", target.toAbsolutePath().normalize());
   }
 
   /** Returns the file of serf-handler that remembers mode and owner of a file that it removed. */
-  Path access(Path target) {
+  public Path access(Path target) {
     return own("access-", target.toAbsolutePath().normalize());
   }
 

@@ -14,7 +14,7 @@ import java.util.Set;
  * Keeps the old and the new content of a file on disk while it is overwritten in place, so that the
  * next start can undo what a crash interrupted. Confined to one thread.
  */
-final class OverwriteJournal {
+public final class OverwriteJournal {
   private static final int MAX_BYTES = 16 * 1024 * 1024;
 
   private final FileStore store;
@@ -46,7 +46,7 @@ final class OverwriteJournal {
   }
 
   /** Restores the old content after an interrupted overwrite, unless the file was edited since. */
-  void repair() {
+  public void repair() {
     if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
       return;
     }

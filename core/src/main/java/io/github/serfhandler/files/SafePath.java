@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param shared whether other users can replace a name on the way, so that the path may soon lead
  *     elsewhere
  */
-record SafePath(Path file, boolean shared) {
+public record SafePath(Path file, boolean shared) {
   /** The limit of Linux (path_resolution(7)). */
   private static final int MAX_LINKS = 40;
 
@@ -34,7 +34,7 @@ record SafePath(Path file, boolean shared) {
   private record Known(Path path, FileStat stat, long readAt) {}
 
   /** Follows all links of a path. */
-  static SafePath of(Path path) throws IOException {
+  public static SafePath of(Path path) throws IOException {
     return resolve(path, true);
   }
 

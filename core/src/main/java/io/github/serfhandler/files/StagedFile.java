@@ -39,18 +39,19 @@ public final class StagedFile implements AutoCloseable {
    *     {@link FileStore#access}; empty for the default
    * @param synced whether it waits for the disk
    */
-  record Options(
+  public record Options(
       FileAccess access,
       boolean secret,
       boolean checked,
       boolean inPlace,
       String earlier,
       boolean synced) {
-    Options(FileAccess access, boolean secret, boolean checked, boolean inPlace) {
+    public Options(FileAccess access, boolean secret, boolean checked, boolean inPlace) {
       this(access, secret, checked, inPlace, "");
     }
 
-    Options(FileAccess access, boolean secret, boolean checked, boolean inPlace, String earlier) {
+    public Options(
+        FileAccess access, boolean secret, boolean checked, boolean inPlace, String earlier) {
       this(access, secret, checked, inPlace, earlier, /* synced= */ true);
     }
   }
@@ -249,7 +250,7 @@ public final class StagedFile implements AutoCloseable {
   }
 
   /** Returns whether the target gets a new inode, so that hard links to the old one stay. */
-  boolean replaces() {
+  public boolean replaces() {
     return replaces;
   }
 
@@ -260,7 +261,7 @@ public final class StagedFile implements AutoCloseable {
    * @param unsynced receives the directory whose names must be made durable
    * @return the new file, unless somebody has already changed it again
    */
-  FileFingerprint commit(Optional<OverwriteJournal> journal, Set<Path> unsynced) {
+  public FileFingerprint commit(Optional<OverwriteJournal> journal, Set<Path> unsynced) {
     try {
       if (replaces && directory != null) {
         // Before the rename: afterwards it may be the file of another process.

@@ -15,7 +15,7 @@ import java.util.Locale;
  */
 public final class StoreException extends RuntimeException {
   static final String CANNOT_WRITE = "cannot write";
-  static final String CANNOT_READ = "cannot read";
+  public static final String CANNOT_READ = "cannot read";
 
   private static final long serialVersionUID = 1;
 

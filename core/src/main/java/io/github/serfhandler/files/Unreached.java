@@ -24,7 +24,7 @@ public record Unreached(String service, SortedMap<String, String> reasons, boole
   }
 
   /** Returns the problem if the check is rejected; what is not reached is weighed elsewhere. */
-  Stream<Problem> rejection() {
+  public Stream<Problem> rejection() {
     return !isRejected
         ? Stream.empty()
         : Stream.of(

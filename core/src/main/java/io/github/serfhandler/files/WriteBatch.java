@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class WriteBatch {
   private final FileStore store;
-  final Set<Path> unsynced = ConcurrentHashMap.newKeySet();
+  public final Set<Path> unsynced = ConcurrentHashMap.newKeySet();
 
   WriteBatch(FileStore store) {
     this.store = store;

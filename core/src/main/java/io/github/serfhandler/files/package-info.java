@@ -1,6 +1,7 @@
 /**
- * Keeps files current. {@link FileStore} replaces files atomically; {@link ManagedFiles} also
- * checks them before, and reloads the programs that read them.
+ * Keeps files current. {@link FileStore} replaces files atomically; {@link
+ * io.github.serfhandler.files.managed.ManagedFiles} also checks them before, and reloads the
+ * programs that read them.
  */
 @NullMarked
 package io.github.serfhandler.files;

@@ -4,8 +4,8 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.ManagedFiles;
-import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.files.managed.ManagedFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -90,7 +90,7 @@ public class BalancedConsumerHandler extends ConsumerHandler {
     String name = name().replaceAll("[^a-zA-Z0-9]", "_");
     return node()
         .confDir()
-        .resolve(OwnFile.FOLDER)
+        .resolve(StateFile.FOLDER)
         .resolve("reload-" + name.substring(0, Math.min(name.length(), 60)));
   }
 

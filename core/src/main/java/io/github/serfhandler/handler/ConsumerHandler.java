@@ -6,7 +6,7 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.SerfInterruptedException;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.WriteResult;
 import java.lang.System.Logger.Level;
@@ -118,7 +118,7 @@ public class ConsumerHandler extends SerfHandler {
   /** Returns the file that makes the next process call {@link #servicesChanged}. */
   private Path marker(LocalNode node) {
     String name = "services-changed-" + Integer.toHexString(name().hashCode());
-    return node.confDir().resolve(OwnFile.FOLDER).resolve(name);
+    return node.confDir().resolve(StateFile.FOLDER).resolve(name);
   }
 
   /**

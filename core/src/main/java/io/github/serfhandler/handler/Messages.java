@@ -8,10 +8,10 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.UnknownEvent;
 import io.github.serfhandler.client.UserEvent;
-import io.github.serfhandler.config.ConfigEvent;
-import io.github.serfhandler.config.ConfigMessage;
-import io.github.serfhandler.config.NodeMetadata;
 import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.metadata.NodeMetadata;
+import io.github.serfhandler.config.publish.ConfigEvent;
+import io.github.serfhandler.config.publish.ConfigMessage;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

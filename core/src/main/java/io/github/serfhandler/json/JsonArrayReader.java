@@ -1,7 +1,7 @@
 package io.github.serfhandler.json;
 
-import io.github.serfhandler.advice.JsonMistakes;
 import io.github.serfhandler.util.WrittenText;
+import io.github.serfhandler.util.advice.JsonMistakes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

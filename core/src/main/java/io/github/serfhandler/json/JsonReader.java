@@ -1,6 +1,6 @@
 package io.github.serfhandler.json;
 
-import io.github.serfhandler.advice.JsonMistakes;
+import io.github.serfhandler.util.advice.JsonMistakes;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CoderResult;

@@ -1,6 +1,7 @@
 package io.github.serfhandler.source;
 
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.source.legacy.LegacyFeed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +44,7 @@ public interface ConfigSource extends AutoCloseable {
    * @throws InterruptedException if the thread was interrupted because the program ends
    */
   default SourceListing list(SourceFeed feed) throws SourceException, InterruptedException {
-    return EarlierFeed.list(this, feed);
+    return LegacyFeed.list(this, feed);
   }
 
   /**

@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * What {@link SourceListing} was in the first format: an interface. Compiled stores of that time
- * call its methods by this name, see {@code EarlierStores}.
+ * call its methods by this name, see {@code LegacyStores}.
  *
  * @deprecated Override {@link ConfigSource#list}.
  */

@@ -1,12 +1,12 @@
 package io.github.serfhandler.source;
 
-import io.github.serfhandler.advice.SuspectText;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.UnprocessedContent;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.util.WrittenText;
+import io.github.serfhandler.util.advice.SuspectText;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.function.Consumer;

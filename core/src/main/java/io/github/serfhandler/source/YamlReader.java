@@ -1,7 +1,5 @@
 package io.github.serfhandler.source;
 
-import io.github.serfhandler.advice.YamlMistakes;
-import io.github.serfhandler.advice.YamlNotes;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.json.JsonArray;
@@ -12,6 +10,8 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.WrittenText;
+import io.github.serfhandler.util.advice.YamlMistakes;
+import io.github.serfhandler.util.advice.YamlNotes;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.github.serfhandler.template;
 
-import io.github.serfhandler.advice.ForeignFile;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.PublishedConfig;
@@ -10,6 +9,7 @@ import io.github.serfhandler.render.MissingInputException;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.util.Utf8Buffer;
 import io.github.serfhandler.util.WrittenText;
+import io.github.serfhandler.util.advice.ForeignFile;
 import io.pebbletemplates.pebble.PebbleEngine;
 import io.pebbletemplates.pebble.cache.tag.NoOpTagCache;
 import io.pebbletemplates.pebble.error.AttributeNotFoundException;

@@ -1,7 +1,7 @@
 package io.github.serfhandler.template;
 
 import io.github.serfhandler.render.RenderException;
-import io.github.serfhandler.util.ProcessorLimit;
+import io.github.serfhandler.util.CpuTimeLimit;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  * fault of the template.
  */
 final class RenderTime implements AutoCloseable {
-  private static final long QUICK = ProcessorLimit.QUICK_NANOS;
+  private static final long QUICK = CpuTimeLimit.QUICK_NANOS;
   private static final long TURN = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** A rendering that waits for a disk during its turn must not hold up the others. */
@@ -24,7 +24,7 @@ final class RenderTime implements AutoCloseable {
   private static final Semaphore TURNS = new Semaphore(1, /* fair= */ true);
 
   private final Duration limit;
-  private final ProcessorLimit processor;
+  private final CpuTimeLimit processor;
   private final long begin = System.nanoTime();
   private long waited;
   private long turnBegan;
@@ -34,7 +34,7 @@ final class RenderTime implements AutoCloseable {
   /** Begins now. */
   RenderTime(Duration limit) {
     this.limit = limit;
-    this.processor = new ProcessorLimit(limit);
+    this.processor = new CpuTimeLimit(limit);
   }
 
   /** For calls that take less time than reading the clock. */

@@ -1,7 +1,7 @@
 package io.github.serfhandler.template;
 
-import io.github.serfhandler.advice.ForeignFile;
 import io.github.serfhandler.util.FileFingerprint;
+import io.github.serfhandler.util.advice.ForeignFile;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -36,7 +36,7 @@ class ConfigBatchTest {
     }
 
     @Override
-    void writeRecord(Key key, RecordFile record) {
+    void writeRecord(Key key, KeyHistoryFile record) {
       threads.add(Thread.currentThread());
       super.writeRecord(key, record);
     }
@@ -136,7 +136,7 @@ class ConfigBatchTest {
     ConfigFiles interrupting =
         new Watched() {
           @Override
-          void writeRecord(Key key, RecordFile record) {
+          void writeRecord(Key key, KeyHistoryFile record) {
             caller.interrupt();
             super.writeRecord(key, record);
           }

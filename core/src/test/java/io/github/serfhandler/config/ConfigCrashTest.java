@@ -57,7 +57,7 @@ class ConfigCrashTest {
     }
 
     @Override
-    void writeRecord(Key key, RecordFile record) {
+    void writeRecord(Key key, KeyHistoryFile record) {
       step();
       super.writeRecord(key, record);
     }

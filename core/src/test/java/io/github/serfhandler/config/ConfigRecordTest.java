@@ -520,7 +520,7 @@ class ConfigRecordTest {
           update(version, "a" + version).withSignature("A".repeat(SignatureFormat.LENGTH)), origin);
     }
     assertThat(found()).hasSize(101);
-    assertThat(found().get(0).origin()).hasSize(RecordFile.MAX_ORIGIN);
+    assertThat(found().get(0).origin()).hasSize(KeyHistoryFile.MAX_ORIGIN);
     try (Stream<Path> left = Files.list(recordFile().getParent())) {
       assertThat(left).containsExactly(recordFile());
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.config.UpdateResult.Result;
+import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.config.ConfigStore.Drift;
+import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.files.StoreException;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.UpdateResult.Result;
+import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -18,7 +19,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class ReplicaTest implements Replica.Listener {
+public class ReplicaTest implements Replica.Listener {
   @TempDir Path confDir;
   private final List<String> changes = new ArrayList<>();
 
@@ -55,7 +56,7 @@ class ReplicaTest implements Replica.Listener {
   }
 
   /** Wants changes in turns. */
-  static final UpdateValidator ROLLING =
+  public static final UpdateValidator ROLLING =
       new UpdateValidator() {
         @Override
         public Optional<String> rejection(Update update) {

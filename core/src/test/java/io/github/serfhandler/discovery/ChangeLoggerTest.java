@@ -10,7 +10,7 @@ import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.render.JsonRenderer;
 import io.github.serfhandler.render.YamlRenderer;
@@ -48,7 +48,7 @@ class ChangeLoggerTest {
             clock,
             "127.0.0.1:7373",
             "a.yml 2026",
-            new OwnFile(store, folder, ChangeLogger.STATUS_FILE, log),
+            new StateFile(store, folder, ChangeLogger.STATUS_FILE, log),
             Optional.of(snapshot -> List.copyOf(checks)));
     discovery =
         new Discovery(

@@ -129,8 +129,8 @@ class DiscoveryTest {
   @Test
   void showsTheSnapshotBeforeTheFilesAreWritten() {
     List<Boolean> written = new ArrayList<>();
-    FollowListener listener =
-        new FollowListener() {
+    SnapshotListener listener =
+        new SnapshotListener() {
           @Override
           public void read(Snapshot snapshot) {
             assertThat(snapshot.view().products()).containsKey("p1");

@@ -14,31 +14,31 @@ import java.util.Map;
 import java.util.Set;
 
 /** Renders the text in a snapshot and counts the calls. */
-final class TextRenderer implements Renderer {
-  int rendered;
-  boolean stale;
-  boolean secret;
+public final class TextRenderer implements Renderer {
+  public int rendered;
+  public boolean stale;
+  public boolean secret;
   private final Set<String> configuration;
 
-  TextRenderer() {
+  public TextRenderer() {
     this(Set.of());
   }
 
   /** Creates one that shows this published configuration, too. */
-  TextRenderer(Set<String> configuration) {
+  public TextRenderer(Set<String> configuration) {
     this.configuration = configuration;
   }
 
   /** Creates a snapshot that is rendered as this text. */
-  static Snapshot snapshot(String text) {
+  public static Snapshot snapshot(String text) {
     return new Snapshot(text, Catalog.EMPTY, View.EMPTY, Map.of());
   }
 
-  static Program program(String... argv) {
+  public static Program program(String... argv) {
     return Program.of(List.of(argv), Duration.ofSeconds(20));
   }
 
-  static FileSpec.Builder file(Path path) {
+  public static FileSpec.Builder file(Path path) {
     return FileSpec.of(path, new TextRenderer());
   }
 

@@ -9,42 +9,42 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /** An in-memory store, with revisions like etcd or without. */
-final class MemoryStore implements ConfigSource {
+public final class MemoryStore implements ConfigSource {
   private final boolean numbered;
   private final Map<String, SourceEntry> entries = new TreeMap<>();
   private final List<SourceEntry> log = new ArrayList<>();
   private long revision = 1;
   String id = "one";
-  boolean away;
-  boolean complete = true;
+  public boolean away;
+  public boolean complete = true;
 
   /** Whether reading a key fails with an exception that no source may throw. */
-  boolean faulty;
+  public boolean faulty;
 
   /** Runs after all entries were reported, before the listing ends. */
-  Change duringList = () -> {};
+  public Change duringList = () -> {};
 
   /** Runs while the follower watches the store. */
-  Change duringWatch = () -> {};
+  public Change duringWatch = () -> {};
 
-  interface Change {
+  public interface Change {
     void make() throws InterruptedException;
   }
 
-  MemoryStore() {
+  public MemoryStore() {
     this(true);
   }
 
-  MemoryStore(boolean numbered) {
+  public MemoryStore(boolean numbered) {
     this.numbered = numbered;
   }
 
   /** Puts a JSON text and returns the change. */
-  SourceEntry put(String name, String json) {
+  public SourceEntry put(String name, String json) {
     return put(name, ValueFormat.JSON, json);
   }
 
-  SourceEntry put(String name, ValueFormat format, String text) {
+  public SourceEntry put(String name, ValueFormat format, String text) {
     Key place = Key.parse(name);
     byte[] value = text.getBytes(StandardCharsets.UTF_8);
     SourceEntry entry = SourceEntry.of(place, next(), format, value);
@@ -53,7 +53,7 @@ final class MemoryStore implements ConfigSource {
     return entry;
   }
 
-  SourceEntry delete(String name) {
+  public SourceEntry delete(String name) {
     Key place = Key.parse(name);
     entries.remove(name);
     SourceEntry entry = SourceEntry.deleted(place, next());
@@ -67,7 +67,7 @@ final class MemoryStore implements ConfigSource {
   }
 
   /** Deletes everything and counts revisions from the beginning. */
-  void rebuild(String newId) {
+  public void rebuild(String newId) {
     entries.clear();
     log.clear();
     revision = 1;
@@ -75,7 +75,7 @@ final class MemoryStore implements ConfigSource {
   }
 
   /** Returns all changes since the store was built. */
-  List<SourceEntry> log() {
+  public List<SourceEntry> log() {
     return List.copyOf(log);
   }
 

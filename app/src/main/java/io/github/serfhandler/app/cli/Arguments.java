@@ -1,10 +1,10 @@
 package io.github.serfhandler.app.cli;
 
-import io.github.serfhandler.advice.Nearest;
-import io.github.serfhandler.app.settings.FormerNames;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.settings.legacy.FormerNames;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.util.advice.Nearest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

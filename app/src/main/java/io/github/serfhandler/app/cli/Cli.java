@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.cli;
 
-import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.cli.Command.WrongSettings;
 import io.github.serfhandler.app.settings.InvalidValueException;
 import io.github.serfhandler.app.settings.Settings;
@@ -11,9 +10,10 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.config.TooLongException;
+import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.util.advice.Nearest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;

@@ -6,6 +6,8 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StopSignal;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.commands.cluster.MembersCommand;
+import io.github.serfhandler.app.commands.service.UnitCommand;
 import io.github.serfhandler.app.dev.DevCluster;
 import io.github.serfhandler.app.handlers.Handlers;
 import io.github.serfhandler.app.handlers.Stores;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.util.FileLock;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The file names the process, and says when it stops. A new process waits for the end of one
  * that stops, and fails beside one that does not. Commands ask {@link RunningAgent} about it.
  */
-final class AgentLock implements AutoCloseable {
+public final class AgentLock implements AutoCloseable {
   /** A command may look at the lock at the same moment. */
   private static final Duration TIMEOUT = Duration.ofMillis(200);
 
@@ -49,7 +49,8 @@ final class AgentLock implements AutoCloseable {
    * @param stopped whether to give up waiting
    * @throws FailedException if another process uses the directory and does not stop
    */
-  static AgentLock acquire(Path confDir, BiConsumer<Level, String> log, BooleanSupplier stopped)
+  public static AgentLock acquire(
+      Path confDir, BiConsumer<Level, String> log, BooleanSupplier stopped)
       throws InterruptedException {
     boolean waits = false;
     try {
@@ -117,7 +118,7 @@ final class AgentLock implements AutoCloseable {
   boolean isLost() {
     return channel != null
         && Files.notExists(RunningAgent.lockFile(confDir))
-        && Files.exists(confDir.resolve(OwnFile.FOLDER));
+        && Files.exists(confDir.resolve(StateFile.FOLDER));
   }
 
   /** Lets the next process wait for the end of this one. */

@@ -20,8 +20,6 @@ import io.github.serfhandler.client.UnknownEvent;
 import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.FailedMembers;
 import io.github.serfhandler.discovery.PassResult;
-import io.github.serfhandler.events.ForkedEvent;
-import io.github.serfhandler.events.OneShotRun;
 import io.github.serfhandler.exec.OutputTail;
 import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.handler.HandlerCall;
@@ -29,10 +27,12 @@ import io.github.serfhandler.handler.HandlerException;
 import io.github.serfhandler.handler.HandlerProvider;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.handler.SerfHandlerProxy;
-import io.github.serfhandler.health.DownReasons;
-import io.github.serfhandler.health.UseQuery;
+import io.github.serfhandler.handler.dispatch.ForkedEvent;
+import io.github.serfhandler.handler.dispatch.OneShotRun;
 import io.github.serfhandler.json.JsonException;
-import io.github.serfhandler.record.DirectMessages;
+import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.service.DrainAckQuery;
+import io.github.serfhandler.service.replication.DirectMessages;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.lang.System.Logger.Level;
@@ -106,7 +106,7 @@ final class EventCommand implements Command.Work {
       log.log(Level.WARNING, note);
     }
     ForkedNode node = new ForkedNode(forked.self(), settings, log);
-    if (forked.event() instanceof QueryEvent query && query.name().equals(UseQuery.NAME)) {
+    if (forked.event() instanceof QueryEvent query && query.name().equals(DrainAckQuery.NAME)) {
       invocation.out().writeBytes(answer(query, node, log));
       return ExitStatus.DONE;
     }
@@ -159,9 +159,9 @@ final class EventCommand implements Command.Work {
 
   /** Updates the files, and returns whether they still show services that somebody drains. */
   private static byte[] answer(QueryEvent query, ForkedNode node, System.Logger log) {
-    UseQuery use;
+    DrainAckQuery use;
     try {
-      use = UseQuery.parse(query.payload().bytes());
+      use = DrainAckQuery.parse(query.payload().bytes());
     } catch (JsonException e) {
       log.log(Level.DEBUG, "ignoring an invalid " + Messages.of(query) + ": " + e.getMessage());
       return new byte[0];

@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.commands;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.app.commands.cluster.MembersCommand;
 import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -16,12 +17,12 @@ import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.validation.ChangeCommands;
 import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.PassResult;
-import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.handler.LocalNode;
 import io.github.serfhandler.handler.Self;
-import io.github.serfhandler.rule.ChangeCommands;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -140,7 +141,7 @@ final class ForkedNode implements LocalNode {
     Replica known = replica;
     if (known == null) {
       boolean hasAgent = new RunningAgent(settings).isRunning();
-      Path commands = confDir().resolve(OwnFile.FOLDER).resolve(ChangeCommands.STATUS_FILE);
+      Path commands = confDir().resolve(StateFile.FOLDER).resolve(ChangeCommands.STATUS_FILE);
       ShownConfiguration files = new ShownConfiguration(hasAgent);
       known = Wiring.forkedReplica(settings, store(), files, !(hasAgent && Files.exists(commands)));
       known.effects(files);

@@ -2,10 +2,10 @@ package io.github.serfhandler.app.commands;
 
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.files.FileSpec;
-import io.github.serfhandler.files.ManagedFiles;
-import io.github.serfhandler.rule.Rule;
+import io.github.serfhandler.files.managed.ManagedFiles;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

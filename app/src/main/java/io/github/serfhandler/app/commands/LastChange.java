@@ -3,7 +3,7 @@ package io.github.serfhandler.app.commands;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.files.Directories;
-import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.util.FileLock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -43,7 +43,7 @@ final class LastChange implements AutoCloseable {
       throws IOException, InterruptedException {
     Path file =
         confDir
-            .resolve(OwnFile.FOLDER)
+            .resolve(StateFile.FOLDER)
             .resolve("etcd")
             .resolve(update.key().product())
             .resolve(update.key().name());

@@ -6,11 +6,11 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StopSignal;
 import io.github.serfhandler.app.log.StderrLoggerFinder;
-import io.github.serfhandler.app.settings.FormerNames.FormerName;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.settings.legacy.FormerNames.FormerName;
 import io.github.serfhandler.app.wiring.Lifecycle;
 import io.github.serfhandler.app.wiring.Lifecycle.Part;
 import io.github.serfhandler.app.wiring.LocalConfiguration;
@@ -21,25 +21,25 @@ import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
-import io.github.serfhandler.config.SigningKey;
-import io.github.serfhandler.discovery.Follower;
-import io.github.serfhandler.events.AgentConnection;
+import io.github.serfhandler.cluster.status.ClusterMonitor;
+import io.github.serfhandler.config.publish.SigningKey;
+import io.github.serfhandler.config.sync.PeerException;
+import io.github.serfhandler.config.sync.PeerSecret;
+import io.github.serfhandler.discovery.MembershipPoller;
 import io.github.serfhandler.exec.OwnRestart;
 import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.files.FileSpec;
-import io.github.serfhandler.fleet.FleetWatch;
 import io.github.serfhandler.handler.SerfHandlerProxy;
-import io.github.serfhandler.health.LocalServices;
-import io.github.serfhandler.metrics.Metrics;
+import io.github.serfhandler.handler.dispatch.AgentConnection;
+import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.problem.RecentIncidents;
-import io.github.serfhandler.record.SerfKey;
 import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.service.replication.SerfKey;
 import io.github.serfhandler.source.ConfigSource;
-import io.github.serfhandler.sync.PeerException;
-import io.github.serfhandler.sync.PeerSecret;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
@@ -67,7 +67,7 @@ import org.jspecify.annotations.Nullable;
  * little to catch up with. A second signal, a second later or more, ends this wait.
  */
 final class Resident {
-  static final System.Logger LOG = System.getLogger(Follower.class.getPackageName());
+  static final System.Logger LOG = System.getLogger(MembershipPoller.class.getPackageName());
 
   /** How often a stop looks whether all has finished. */
   private static final Duration FINISH_STEP = Duration.ofMillis(20);
@@ -89,8 +89,8 @@ final class Resident {
   private volatile List<Problem> settingsProblems = List.of();
 
   private final SerfKey serfKey = new SerfKey();
-  private final FleetWatch fleet =
-      new FleetWatch(
+  private final ClusterMonitor fleet =
+      new ClusterMonitor(
           this::client, problems, Cli.version(), Clock.systemUTC(), System::nanoTime, LOG);
 
   private final NetworkServices network =

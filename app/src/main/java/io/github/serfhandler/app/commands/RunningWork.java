@@ -19,52 +19,52 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
-import io.github.serfhandler.config.CatalogMetadata;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.reachability.RequiredServices;
+import io.github.serfhandler.cluster.rollout.NodeEffects;
+import io.github.serfhandler.cluster.rollout.NodeRollouts;
+import io.github.serfhandler.cluster.status.ClusterMonitor;
+import io.github.serfhandler.cluster.status.ConfigFreshness;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.MetadataFollower;
-import io.github.serfhandler.config.PublishedMetadata;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.metadata.CatalogMetadata;
+import io.github.serfhandler.config.metadata.MetadataWatcher;
+import io.github.serfhandler.config.metadata.PublishedMetadata;
+import io.github.serfhandler.config.supervisor.SupervisedPrograms;
+import io.github.serfhandler.config.validation.ChangeCommands;
+import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.discovery.Discovery;
-import io.github.serfhandler.discovery.FollowListener;
-import io.github.serfhandler.discovery.Follower;
-import io.github.serfhandler.discovery.Follower.FollowSettings;
+import io.github.serfhandler.discovery.MembershipPoller;
+import io.github.serfhandler.discovery.MembershipPoller.FollowSettings;
 import io.github.serfhandler.discovery.NameConflict;
 import io.github.serfhandler.discovery.NodeDistances;
 import io.github.serfhandler.discovery.PassResult;
-import io.github.serfhandler.events.AgentConnection;
-import io.github.serfhandler.events.EventRelay;
+import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.ManagedFiles;
-import io.github.serfhandler.files.OwnFile;
-import io.github.serfhandler.fleet.ConfigFreshness;
-import io.github.serfhandler.fleet.FleetWatch;
-import io.github.serfhandler.fleet.KnownNodes;
-import io.github.serfhandler.fleet.RequiredServices;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.handler.SerfHandlerProxy;
-import io.github.serfhandler.health.LocalServices;
-import io.github.serfhandler.health.ServiceMonitor;
-import io.github.serfhandler.metrics.Metrics;
-import io.github.serfhandler.metrics.MetricsFile;
+import io.github.serfhandler.handler.dispatch.AgentConnection;
+import io.github.serfhandler.handler.dispatch.EventRelay;
+import io.github.serfhandler.network.metrics.Metrics;
+import io.github.serfhandler.network.metrics.MetricsFile;
+import io.github.serfhandler.network.ui.LocalStatus;
 import io.github.serfhandler.problem.LastingProblems;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
-import io.github.serfhandler.record.DirectMessages;
-import io.github.serfhandler.record.MissingRecords;
-import io.github.serfhandler.record.MissingRecords.Cause;
-import io.github.serfhandler.record.NodeRecords;
-import io.github.serfhandler.record.RecordExchange;
-import io.github.serfhandler.record.SerfKey;
 import io.github.serfhandler.render.ServiceName;
-import io.github.serfhandler.rollout.NodeEffects;
-import io.github.serfhandler.rollout.NodeRollouts;
-import io.github.serfhandler.rule.ChangeCommands;
-import io.github.serfhandler.rule.Rule;
-import io.github.serfhandler.run.SupervisedPrograms;
-import io.github.serfhandler.ui.LocalWork;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.service.registry.ServiceMonitor;
+import io.github.serfhandler.service.replication.DirectMessages;
+import io.github.serfhandler.service.replication.MissingRecords;
+import io.github.serfhandler.service.replication.MissingRecords.Cause;
+import io.github.serfhandler.service.replication.NodeRecords;
+import io.github.serfhandler.service.replication.RecordExchange;
+import io.github.serfhandler.service.replication.SerfKey;
 import io.github.serfhandler.util.HeapTrimmer;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
@@ -115,7 +115,7 @@ final class RunningWork implements AutoCloseable {
       NetworkServices network,
       LocalConfiguration configuration,
       ProblemList problems,
-      FleetWatch fleet,
+      ClusterMonitor fleet,
       SerfKey serfKey) {}
 
   private final Settings settings;
@@ -127,7 +127,7 @@ final class RunningWork implements AutoCloseable {
   private final @Nullable Listening listening;
   private @Nullable NodeRollouts rollouts;
   private @Nullable DirectMessages messages;
-  private final Follower follower;
+  private final MembershipPoller follower;
   private final Optional<MetricsFile> metricsFile;
 
   private final MachineProblems machine;
@@ -156,8 +156,8 @@ final class RunningWork implements AutoCloseable {
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     Consumer<String> warnings = text -> LOG.log(Level.WARNING, text);
     FileStore store = Wiring.store(warnings);
-    OwnFile status = new OwnFile(store, confDir, ChangeLogger.STATUS_FILE, LOG);
-    OwnFile problems = new OwnFile(store, confDir, ProblemList.STATUS_FILE, LOG);
+    StateFile status = new StateFile(store, confDir, ChangeLogger.STATUS_FILE, LOG);
+    StateFile problems = new StateFile(store, confDir, ProblemList.STATUS_FILE, LOG);
     SnapshotWarnings snapshotWarnings = new SnapshotWarnings(settings, work.files());
     tell("omissions", RETRIES, snapshotWarnings::omissions);
     logger =
@@ -193,7 +193,7 @@ final class RunningWork implements AutoCloseable {
               runsRules ? settings.value(SettingsTable.CONFIG_RULES) : List.of(),
               store,
               confDir,
-              System.getLogger(ChangeCommands.class.getPackageName()));
+              System.getLogger("io.github.serfhandler.rule"));
       files =
           ManagedFiles.start(
               work.files(),
@@ -229,7 +229,7 @@ final class RunningWork implements AutoCloseable {
         shared
             .network()
             .work(
-                new LocalWork(
+                new LocalStatus(
                     files::status,
                     listening == null ? List::of : listening::handlers,
                     listening == null ? List::of : listening::sources,
@@ -244,7 +244,7 @@ final class RunningWork implements AutoCloseable {
                     ServiceMonitor.STATUS_FILE,
                         () -> shared.services().status(/* hasValues= */ true)));
         shared.network().apply(settings);
-        shared.fleet().use(new OwnFile(store, confDir, KnownNodes.FILE, LOG), ownKeys());
+        shared.fleet().use(new StateFile(store, confDir, KnownNodes.FILE, LOG), ownKeys());
         shared
             .fleet()
             .reach()
@@ -259,7 +259,7 @@ final class RunningWork implements AutoCloseable {
         discovery.restoreOwn(shared.services()::missingIn);
       }
       follower =
-          new Follower(
+          new MembershipPoller(
               client::stats,
               client::members,
               discovery,
@@ -278,7 +278,7 @@ final class RunningWork implements AutoCloseable {
             wake.run();
           });
       if (work.ownsCopy() || !work.files().isEmpty()) {
-        MetadataFollower published = shared.configuration().metadata(settings);
+        MetadataWatcher published = shared.configuration().metadata(settings);
         Consumer<PublishedMetadata> listener =
             metadata -> {
               registered.use(metadata);
@@ -346,7 +346,7 @@ final class RunningWork implements AutoCloseable {
   }
 
   /** Returns the listeners that report missing records and required services without instances. */
-  private List<FollowListener> completeness(NodeRecords records) {
+  private List<SnapshotListener> completeness(NodeRecords records) {
     DirectMessages direct = messages;
     Supplier<Cause> cause =
         direct == null
@@ -473,7 +473,7 @@ final class RunningWork implements AutoCloseable {
                 shared.services()),
             Clock.systemUTC(),
             System::nanoTime,
-            System.getLogger(NodeRollouts.class.getPackageName()));
+            System.getLogger("io.github.serfhandler.rollout"));
     lifecycle.add(Part.ROLLOUTS, created::close);
     replica.turns(created);
     return created;
@@ -494,17 +494,17 @@ final class RunningWork implements AutoCloseable {
   }
 
   /** Returns who gets each update, in order: the files first, so that handlers can read them. */
-  private List<FollowListener> listeners(
+  private List<SnapshotListener> listeners(
       @Nullable RecordExchange exchange,
       @Nullable EventRelay relay,
       @Nullable ServiceMonitor monitor,
       SerfClient client,
-      List<FollowListener> completeness) {
+      List<SnapshotListener> completeness) {
     NameConflict conflict = new NameConflict(client, System::nanoTime);
     lifecycle.add(Part.AGENT, conflict::close);
     shared.problems().own("names", conflict::problems);
     logger.explainLoss(conflict::reason);
-    List<FollowListener> listeners =
+    List<SnapshotListener> listeners =
         new ArrayList<>(List.of(conflict, logger, shared.metrics(), shared.network()));
     if (exchange != null) {
       listeners.add(exchange); // Before the monitor, which gives it the services.
@@ -519,7 +519,7 @@ final class RunningWork implements AutoCloseable {
     listeners.addAll(completeness);
     listeners.add(report);
     listeners.add(
-        new FollowListener() {
+        new SnapshotListener() {
           @Override
           public void reached() {
             if (listening == null) {

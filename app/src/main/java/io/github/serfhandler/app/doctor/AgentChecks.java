@@ -11,8 +11,8 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
-import io.github.serfhandler.health.ServiceTags;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.service.tags.ServiceTags;
 import java.util.List;
 import java.util.Optional;
 

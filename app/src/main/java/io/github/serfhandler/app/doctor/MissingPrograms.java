@@ -1,19 +1,19 @@
 package io.github.serfhandler.app.doctor;
 
-import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.dev.Executables;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ScriptFile;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.handler.ScriptSpec;
-import io.github.serfhandler.health.CheckKind;
-import io.github.serfhandler.health.CheckSpec;
-import io.github.serfhandler.health.LocalService;
-import io.github.serfhandler.rule.Rule;
+import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckSpec;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.util.advice.Nearest;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;

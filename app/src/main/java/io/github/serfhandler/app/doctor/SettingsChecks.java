@@ -2,13 +2,13 @@ package io.github.serfhandler.app.doctor;
 
 import io.github.serfhandler.app.settings.FileRights;
 import io.github.serfhandler.app.settings.FileSetting;
-import io.github.serfhandler.app.settings.FormerNames;
-import io.github.serfhandler.app.settings.FormerNames.FormerName;
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.settings.UnknownVariables;
+import io.github.serfhandler.app.settings.legacy.FormerNames;
+import io.github.serfhandler.app.settings.legacy.FormerNames.FormerName;
+import io.github.serfhandler.app.settings.validation.UnknownVariables;
 import io.github.serfhandler.app.wiring.SettingsReview;
 import io.github.serfhandler.config.PublicKey;
 import java.io.IOException;

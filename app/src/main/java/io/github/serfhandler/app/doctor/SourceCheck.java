@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.doctor;
 
-import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.source.Checkout;
@@ -8,8 +7,9 @@ import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.SourceEntry;
 import io.github.serfhandler.source.SourceException;
 import io.github.serfhandler.source.SourceFeed;
-import io.github.serfhandler.source.Sources;
+import io.github.serfhandler.source.watch.Sources;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.advice.Nearest;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;

@@ -61,7 +61,7 @@ final class HandlerJars {
     ClassLoader parent = HandlerJars.class.getClassLoader();
     URLClassLoader loader =
         kind == ConfigSourceProvider.class
-            ? new EarlierStores(urls, parent)
+            ? new LegacyStores(urls, parent)
             : new JarClasses(urls, parent, isResident);
     if (!jars.isEmpty()
         && loader.findResource(SERVICES + HandlerProvider.class.getName()) == null

@@ -1,11 +1,11 @@
 package io.github.serfhandler.app.settings;
 
 import io.github.serfhandler.app.settings.Fields.Field;
-import io.github.serfhandler.health.CheckKind;
-import io.github.serfhandler.health.CheckOptions;
-import io.github.serfhandler.health.CheckSpec;
-import io.github.serfhandler.health.HealthStatus;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckOptions;
+import io.github.serfhandler.service.check.CheckSpec;
+import io.github.serfhandler.service.check.HealthStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

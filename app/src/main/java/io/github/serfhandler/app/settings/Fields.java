@@ -1,9 +1,9 @@
 package io.github.serfhandler.app.settings;
 
-import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.settings.InvalidValueException.LineError;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.util.advice.Nearest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

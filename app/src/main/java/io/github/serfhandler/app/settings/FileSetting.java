@@ -8,10 +8,10 @@ import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.ManagedFile;
-import io.github.serfhandler.files.ManagedFiles;
 import io.github.serfhandler.files.Originals;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.files.managed.ManagedFile;
+import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.haproxy.Balance;
 import io.github.serfhandler.haproxy.Bind;
 import io.github.serfhandler.haproxy.HaproxyRenderer;
@@ -133,7 +133,7 @@ public final class FileSetting {
   }
 
   /** Returns where the file is written. */
-  Path path(Settings settings) {
+  public Path path(Settings settings) {
     return spec(settings).path();
   }
 

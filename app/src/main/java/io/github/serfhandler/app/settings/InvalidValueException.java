@@ -1,7 +1,7 @@
 package io.github.serfhandler.app.settings;
 
-import io.github.serfhandler.advice.SuspectText;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.util.advice.SuspectText;
 import java.util.ArrayList;
 import java.util.List;
 

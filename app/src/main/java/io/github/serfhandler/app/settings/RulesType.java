@@ -1,9 +1,9 @@
 package io.github.serfhandler.app.settings;
 
 import io.github.serfhandler.app.settings.Fields.Field;
-import io.github.serfhandler.rule.KeyPattern;
-import io.github.serfhandler.rule.Rule;
-import io.github.serfhandler.rule.Schema;
+import io.github.serfhandler.config.validation.KeyPattern;
+import io.github.serfhandler.config.validation.Rule;
+import io.github.serfhandler.config.validation.Schema;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

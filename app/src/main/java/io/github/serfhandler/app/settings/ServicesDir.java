@@ -1,8 +1,8 @@
 package io.github.serfhandler.app.settings;
 
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.health.LocalService;
-import io.github.serfhandler.health.ServiceDefinitions;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.ServiceDefinitions;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.DirectoryStream;

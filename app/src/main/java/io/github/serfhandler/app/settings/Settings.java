@@ -1,7 +1,8 @@
 package io.github.serfhandler.app.settings;
 
-import io.github.serfhandler.app.settings.FormerNames.FormerName;
 import io.github.serfhandler.app.settings.SettingsLoader.Value;
+import io.github.serfhandler.app.settings.legacy.FormerNames.FormerName;
+import io.github.serfhandler.app.settings.validation.UnknownVariables;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.github.serfhandler.app.settings;
 
-import io.github.serfhandler.advice.YamlMistakes;
 import io.github.serfhandler.app.settings.InvalidValueException.LineError;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.util.advice.YamlMistakes;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -1,12 +1,13 @@
 package io.github.serfhandler.app.settings;
 
-import io.github.serfhandler.advice.ForeignFile;
-import io.github.serfhandler.advice.Nearest;
-import io.github.serfhandler.advice.SuspectText;
-import io.github.serfhandler.app.settings.FormerNames.FormerName;
 import io.github.serfhandler.app.settings.InvalidValueException.LineError;
+import io.github.serfhandler.app.settings.legacy.FormerNames;
+import io.github.serfhandler.app.settings.legacy.FormerNames.FormerName;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.rule.Rule;
+import io.github.serfhandler.config.validation.Rule;
+import io.github.serfhandler.util.advice.ForeignFile;
+import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.SuspectText;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -69,7 +70,7 @@ public final class SettingsLoader {
    * @param value null if an empty secret overrides another one
    * @param text what its origin says, to find changes
    */
-  record Value(@Nullable Object value, Origin origin, String text) {}
+  public record Value(@Nullable Object value, Origin origin, String text) {}
 
   private SettingsLoader(
       Map<String, String> environment,

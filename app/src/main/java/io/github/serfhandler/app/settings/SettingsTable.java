@@ -20,10 +20,10 @@ import static io.github.serfhandler.app.settings.ValueTypes.text;
 import static io.github.serfhandler.app.settings.ValueTypes.users;
 
 import io.github.serfhandler.config.PublicKey;
+import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.handler.ScriptSpec;
-import io.github.serfhandler.health.LocalService;
 import io.github.serfhandler.render.ServiceName;
-import io.github.serfhandler.rule.Rule;
+import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.source.DeletePolicy;
 import io.github.serfhandler.source.KeyLayout;
 import io.github.serfhandler.source.ValueFormat;

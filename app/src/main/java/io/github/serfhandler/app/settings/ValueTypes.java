@@ -1,16 +1,16 @@
 package io.github.serfhandler.app.settings;
 
-import io.github.serfhandler.advice.MeantValue;
-import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.validation.SchemaException;
 import io.github.serfhandler.render.ServiceName;
-import io.github.serfhandler.rule.SchemaException;
 import io.github.serfhandler.source.KeyLayout;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.advice.MeantValue;
+import io.github.serfhandler.util.advice.Nearest;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

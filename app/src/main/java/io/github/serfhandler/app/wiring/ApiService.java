@@ -1,8 +1,5 @@
 package io.github.serfhandler.app.wiring;
 
-import io.github.serfhandler.api.ConsulApi;
-import io.github.serfhandler.api.FleetApi;
-import io.github.serfhandler.api.RegistrationApi;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Secret;
 import io.github.serfhandler.app.settings.Setting;
@@ -12,25 +9,28 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.cluster.status.ClusterMonitor;
+import io.github.serfhandler.cluster.status.ReasonQueries;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.LocalPublisher;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.publish.LocalPublisher;
 import io.github.serfhandler.files.FileSpec;
-import io.github.serfhandler.fleet.FleetWatch;
-import io.github.serfhandler.fleet.ReasonQueries;
-import io.github.serfhandler.health.LocalServices;
-import io.github.serfhandler.http.HttpServer;
-import io.github.serfhandler.http.TlsFiles;
-import io.github.serfhandler.metrics.Metrics;
-import io.github.serfhandler.metrics.MonitoringRoutes;
+import io.github.serfhandler.network.api.ClusterEndpoints;
+import io.github.serfhandler.network.api.ConsulApi;
+import io.github.serfhandler.network.api.RegistrationApi;
+import io.github.serfhandler.network.metrics.Metrics;
+import io.github.serfhandler.network.metrics.MonitoringRoutes;
+import io.github.serfhandler.network.ui.Dashboard;
+import io.github.serfhandler.network.ui.LocalStatus;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemList;
-import io.github.serfhandler.ui.Dashboard;
-import io.github.serfhandler.ui.LocalWork;
+import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.util.http.HttpServer;
+import io.github.serfhandler.util.http.TlsFiles;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -63,7 +63,7 @@ final class ApiService implements PortService {
   private final HttpServer server;
   private final ReasonQueries reasons;
   private final ConsulApi api;
-  private final FleetApi fleet;
+  private final ClusterEndpoints fleet;
   private final RegistrationApi registration;
   private final Dashboard dashboard;
   private final Opener port = new Opener(SettingsTable.API_LISTEN);
@@ -94,8 +94,8 @@ final class ApiService implements PortService {
       LocalServices services,
       ConfigIndex configuration,
       ProblemList problems,
-      FleetWatch watch,
-      Supplier<LocalWork> work,
+      ClusterMonitor watch,
+      Supplier<LocalStatus> work,
       UnaryOperator<String> statuses,
       Supplier<@Nullable Snapshot> latest,
       Supplier<@Nullable LocalPublisher> publisher,
@@ -121,7 +121,7 @@ final class ApiService implements PortService {
             settings.value(SettingsTable.API_KV),
             reasons,
             LOG);
-    this.fleet = new FleetApi(agent, latest);
+    this.fleet = new ClusterEndpoints(agent, latest);
     api.publisher(publisher);
     api.onAsked(watch.reach()::asked);
     this.registration = new RegistrationApi(services, latest);

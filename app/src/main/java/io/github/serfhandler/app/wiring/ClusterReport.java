@@ -11,22 +11,22 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.SerfOnlyNodes;
+import io.github.serfhandler.cluster.reachability.ConsumerReports;
+import io.github.serfhandler.cluster.reachability.DependencyQuery;
+import io.github.serfhandler.cluster.status.ClusterProblems;
+import io.github.serfhandler.cluster.status.ClusterProblems.Evidence;
+import io.github.serfhandler.cluster.status.ClusterStatus;
+import io.github.serfhandler.cluster.status.NodeStatus;
+import io.github.serfhandler.cluster.status.ReasonQueries;
+import io.github.serfhandler.cluster.status.StatusQuery;
 import io.github.serfhandler.config.RolloutProgress;
-import io.github.serfhandler.fleet.ClusterProblems;
-import io.github.serfhandler.fleet.ClusterProblems.Evidence;
-import io.github.serfhandler.fleet.FleetQuery;
-import io.github.serfhandler.fleet.FleetStatus;
-import io.github.serfhandler.fleet.FleetUses;
-import io.github.serfhandler.fleet.KnownNodes;
-import io.github.serfhandler.fleet.NodeStatus;
-import io.github.serfhandler.fleet.ReasonQueries;
-import io.github.serfhandler.fleet.SerfOnlyNodes;
-import io.github.serfhandler.fleet.StatusQuery;
-import io.github.serfhandler.fleet.UsesQuery;
-import io.github.serfhandler.health.DownReasons;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.service.DownReasons;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -56,7 +56,7 @@ public record ClusterReport(
     int services,
     int handlers,
     List<RolloutProgress> rollouts,
-    FleetUses uses) {
+    ConsumerReports uses) {
   public ClusterReport {
     problems = List.copyOf(problems);
     rollouts = List.copyOf(rollouts);
@@ -106,8 +106,8 @@ public record ClusterReport(
       Set<String> serfOnly = SerfOnlyNodes.find(client, self, members, before);
       CompletableFuture<DownReasons> reasons = reasons(client, snapshot, serfOnly);
       StatusQuery query = new StatusQuery(client, snapshot, known, serfOnly);
-      FleetStatus status = query.ask(isResident, now);
-      FleetUses uses = query.uses(QueryEnd.ANSWERS, proof);
+      ClusterStatus status = query.ask(isResident, now);
+      ConsumerReports uses = query.uses(QueryEnd.ANSWERS, proof);
       KnownNodes latest = status.update(known);
       Evidence evidence = new Evidence(reasons.join(), latest, status.isFailedForOthers(self));
       List<Problem> found = new ArrayList<>(ClusterProblems.of(snapshot, evidence, now));
@@ -117,7 +117,7 @@ public record ClusterReport(
       told.addAll(unreached(status.answers().get(self), self));
       found.addAll(uses.judge(told));
       if (!isResident && before.self().equals(self)) {
-        found.add(FleetStatus.silent(List.of(self)));
+        found.add(ClusterStatus.silent(List.of(self)));
       }
       list.foundElsewhere(status::found);
       list.others("found", () -> found);
@@ -145,7 +145,7 @@ public record ClusterReport(
    *
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not answer
    */
-  public static FleetUses uses(
+  public static ConsumerReports uses(
       Settings settings, SerfClient client, Catalog members, Set<String> services) {
     KnownNodes known = knownNodes(settings);
     Set<String> nodes =
@@ -156,8 +156,10 @@ public record ClusterReport(
             .collect(Collectors.toSet());
     // It is an addition to another answer, which must not wait long for a node that is silent.
     Duration timeout = Duration.ofSeconds(String.valueOf(nodes.size()).length());
-    return FleetUses.ask(
-        new FleetQuery(client, nodes), nodes, UsesQuery.about(services).request().timeout(timeout));
+    return ConsumerReports.ask(
+        new ClusterQuery(client, nodes),
+        nodes,
+        DependencyQuery.about(services).request().timeout(timeout));
   }
 
   /**

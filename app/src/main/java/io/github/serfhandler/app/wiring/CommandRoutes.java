@@ -2,14 +2,14 @@ package io.github.serfhandler.app.wiring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.github.serfhandler.health.DrainOrder;
-import io.github.serfhandler.health.LocalServices;
-import io.github.serfhandler.http.HttpException;
-import io.github.serfhandler.http.HttpServer;
-import io.github.serfhandler.http.RequestHandler;
-import io.github.serfhandler.http.ServerResponse;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.registry.DrainRequest;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.HttpServer;
+import io.github.serfhandler.util.http.RequestHandler;
+import io.github.serfhandler.util.http.ServerResponse;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Function;
@@ -29,7 +29,7 @@ public final class CommandRoutes {
   /** The member of that request with the name of the file. */
   public static final String NAME = "name";
 
-  /** Carries out a {@link DrainOrder}. */
+  /** Carries out a {@link DrainRequest}. */
   public static final String DRAIN = "/command/drain";
 
   /** The member of each request with the directory that the command means. */
@@ -58,7 +58,7 @@ public final class CommandRoutes {
   private static String drain(JsonValue json, LocalServices services) {
     synchronized (services) { // The wait for it counts, too.
       boolean isLate = System.currentTimeMillis() > json.required(UNTIL).asLong();
-      return isLate ? "" : services.drainer().apply(DrainOrder.of(json)).json().compact();
+      return isLate ? "" : services.drainer().apply(DrainRequest.of(json)).json().compact();
     }
   }
 

@@ -6,35 +6,35 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.wiring.Lifecycle.Part;
 import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.SerfClient;
-import io.github.serfhandler.config.LocalPublisher;
-import io.github.serfhandler.config.MetadataFollower;
-import io.github.serfhandler.config.PublishedMetadata;
+import io.github.serfhandler.cluster.SerfOnlyNodes;
+import io.github.serfhandler.cluster.rollout.Rollout;
+import io.github.serfhandler.cluster.rollout.RolloutCoordinator;
+import io.github.serfhandler.cluster.rollout.RolloutQueue;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
-import io.github.serfhandler.config.SigningKey;
 import io.github.serfhandler.config.Update;
-import io.github.serfhandler.discovery.FollowListener;
-import io.github.serfhandler.events.AgentConnection;
-import io.github.serfhandler.events.AgentHandlers;
-import io.github.serfhandler.events.AgentHandlers.HandlerLimits;
-import io.github.serfhandler.events.HandlerStatus;
+import io.github.serfhandler.config.metadata.MetadataWatcher;
+import io.github.serfhandler.config.metadata.PublishedMetadata;
+import io.github.serfhandler.config.publish.LocalPublisher;
+import io.github.serfhandler.config.publish.SigningKey;
+import io.github.serfhandler.config.sync.ConfigSync;
+import io.github.serfhandler.config.sync.SyncSettings;
+import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.fleet.SerfOnlyNodes;
 import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.SerfHandlerProxy;
-import io.github.serfhandler.health.LocalServices;
-import io.github.serfhandler.health.MetadataPublisher;
-import io.github.serfhandler.health.UseQuery;
+import io.github.serfhandler.handler.dispatch.AgentConnection;
+import io.github.serfhandler.handler.dispatch.AgentHandlers;
+import io.github.serfhandler.handler.dispatch.AgentHandlers.HandlerLimits;
+import io.github.serfhandler.handler.dispatch.HandlerStatus;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.rollout.Rollout;
-import io.github.serfhandler.rollout.RolloutLead;
-import io.github.serfhandler.rollout.RolloutQueue;
+import io.github.serfhandler.service.DrainAckQuery;
+import io.github.serfhandler.service.legacy.MetadataPublisher;
+import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.source.ConfigSource;
-import io.github.serfhandler.source.SourceStatus;
-import io.github.serfhandler.source.Sources;
-import io.github.serfhandler.sync.ConfigSync;
-import io.github.serfhandler.sync.SyncSettings;
+import io.github.serfhandler.source.watch.SourceStatus;
+import io.github.serfhandler.source.watch.Sources;
 import io.github.serfhandler.util.MetricSink;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -75,7 +75,7 @@ public final class Listening {
    * @param services the services of this node; null if another process owns the configuration
    *     directory, answers queries about services and runs what the rules run after a change
    * @param configuration the keys in the configuration directory
-   * @throws io.github.serfhandler.sync.PeerException if the peer port cannot be opened
+   * @throws io.github.serfhandler.config.sync.PeerException if the peer port cannot be opened
    * @throws InterruptedException if the thread was interrupted while it waited for a lock
    */
   public Listening(
@@ -163,7 +163,7 @@ public final class Listening {
                 Math::random,
                 log(MetadataPublisher.class));
     if (metadata != null) {
-      MetadataFollower published = configuration.metadata(settings);
+      MetadataWatcher published = configuration.metadata(settings);
       Consumer<PublishedMetadata> listener = metadata::show;
       published.addListener(listener);
       lifecycle.add(
@@ -177,14 +177,14 @@ public final class Listening {
 
   private RolloutQueue rollouts(SerfClient client, @Nullable LocalServices services) {
     return new RolloutQueue(
-        RolloutLead.Host.of(
+        RolloutCoordinator.Host.of(
             client,
             members -> services == null ? members : services.complete(members),
             members ->
                 SerfOnlyNodes.of(
                     members, ClusterReport.knownNodes(settings), System.currentTimeMillis()),
             update -> replica.store().offer(update)),
-        new RolloutLead.Options(
+        new RolloutCoordinator.Options(
             Rollout.SOAK, Rollout.TIMEOUT, Wiring.limits(settings), Wiring.ownSigningKey(settings)),
         replica);
   }
@@ -223,8 +223,8 @@ public final class Listening {
   }
 
   /** Returns those that need the passes of discovery, in order. */
-  public List<FollowListener> listeners() {
-    return Stream.<FollowListener>of(sync, handlers, sources, metadata)
+  public List<SnapshotListener> listeners() {
+    return Stream.<SnapshotListener>of(sync, handlers, sources, metadata)
         .filter(Objects::nonNull)
         .toList();
   }
@@ -242,7 +242,7 @@ public final class Listening {
 
   /** See {@link AgentHandlers#answerQueries}. */
   public void answerQueries(
-      Function<UseQuery, String> pendingFiles,
+      Function<DrainAckQuery, String> pendingFiles,
       Supplier<byte[]> downReasons,
       Function<String, byte[]> status,
       Function<QueryEvent, byte[]> reach) {

@@ -6,7 +6,7 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore;
-import io.github.serfhandler.config.MetadataFollower;
+import io.github.serfhandler.config.metadata.MetadataWatcher;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -27,7 +27,7 @@ public final class LocalConfiguration implements AutoCloseable {
   private @Nullable ConfigIndex index;
 
   @GuardedBy("this")
-  private @Nullable MetadataFollower metadata;
+  private @Nullable MetadataWatcher metadata;
 
   /** Creates one that has read nothing. */
   public LocalConfiguration() {}
@@ -49,12 +49,12 @@ public final class LocalConfiguration implements AutoCloseable {
   }
 
   /** Returns the tags and metadata of services in the directory that the settings name. */
-  public synchronized MetadataFollower metadata(Settings settings) {
+  public synchronized MetadataWatcher metadata(Settings settings) {
     ConfigStore unused = open(settings); // Ends the follower of another directory.
     if (metadata == null) {
       metadata =
-          new MetadataFollower(
-              index(settings), System.getLogger(MetadataFollower.class.getPackageName()));
+          new MetadataWatcher(
+              index(settings), System.getLogger(MetadataWatcher.class.getPackageName()));
     }
     return metadata;
   }

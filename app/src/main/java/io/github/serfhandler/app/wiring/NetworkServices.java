@@ -6,17 +6,17 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.LocalPublisher;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
-import io.github.serfhandler.discovery.FollowListener;
-import io.github.serfhandler.fleet.FleetWatch;
-import io.github.serfhandler.health.LocalServices;
-import io.github.serfhandler.metrics.Metrics;
+import io.github.serfhandler.config.publish.LocalPublisher;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.network.metrics.Metrics;
+import io.github.serfhandler.network.ui.LocalStatus;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
-import io.github.serfhandler.ui.LocalWork;
+import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * them, and tries again while a port is taken. Without a port there is no thread, and no library is
  * loaded.
  */
-public final class NetworkServices implements FollowListener, Replica.Listener, AutoCloseable {
+public final class NetworkServices implements SnapshotListener, Replica.Listener, AutoCloseable {
   static final System.Logger LOG = System.getLogger("io.github.serfhandler.network");
 
   private final List<Port> ports =
@@ -45,13 +45,13 @@ public final class NetworkServices implements FollowListener, Replica.Listener, 
   private final LocalServices services;
   private final LocalConfiguration configuration;
   private final ProblemList problems;
-  private final FleetWatch fleet;
+  private final ClusterMonitor fleet;
   private final WorkerThread worker = new WorkerThread();
 
   private volatile Settings settings = Settings.defaults();
   private volatile @Nullable Snapshot latest;
   private volatile @Nullable LocalPublisher publisher;
-  private volatile LocalWork work = LocalWork.NONE;
+  private volatile LocalStatus work = LocalStatus.NONE;
   private volatile Map<String, Supplier<String>> statuses = Map.of();
 
   /**
@@ -67,7 +67,7 @@ public final class NetworkServices implements FollowListener, Replica.Listener, 
       LocalServices services,
       LocalConfiguration configuration,
       ProblemList problems,
-      FleetWatch fleet) {
+      ClusterMonitor fleet) {
     this.metrics = metrics;
     this.services = services;
     this.configuration = configuration;
@@ -81,7 +81,7 @@ public final class NetworkServices implements FollowListener, Replica.Listener, 
   }
 
   /** Sets what the dashboard shows of this process. */
-  public void work(LocalWork next) {
+  public void work(LocalStatus next) {
     work = next;
   }
 

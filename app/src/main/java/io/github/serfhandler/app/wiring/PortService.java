@@ -2,13 +2,13 @@ package io.github.serfhandler.app.wiring;
 
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.config.Replica;
-import io.github.serfhandler.discovery.FollowListener;
+import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.util.WorkerThread;
 import java.util.List;
 
 /** Answers at one port of {@link NetworkServices}. Its methods must not wait. */
-interface PortService extends FollowListener, Replica.Listener, AutoCloseable {
+interface PortService extends SnapshotListener, Replica.Listener, AutoCloseable {
   /** Gets a user event of the cluster. */
   default void received(UserEvent event) {}
 

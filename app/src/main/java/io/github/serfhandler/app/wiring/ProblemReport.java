@@ -1,8 +1,8 @@
 package io.github.serfhandler.app.wiring;
 
-import io.github.serfhandler.discovery.FollowListener;
 import io.github.serfhandler.discovery.PassResult;
-import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.ProblemList;
 import java.util.concurrent.TimeUnit;
 
@@ -10,16 +10,16 @@ import java.util.concurrent.TimeUnit;
  * Looks at the problems of a resident agent every second, and writes them for {@code status} and
  * {@code doctor}. Confined to the thread that follows the Serf agent.
  */
-public final class ProblemReport implements FollowListener {
+public final class ProblemReport implements SnapshotListener {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final ProblemList problems;
-  private final OwnFile file;
+  private final StateFile file;
   private String self = "";
   private long next = System.nanoTime();
 
   /** Continues the file of an earlier process. */
-  public ProblemReport(ProblemList problems, OwnFile file) {
+  public ProblemReport(ProblemList problems, StateFile file) {
     this.problems = problems;
     this.file = file;
     boolean unused =

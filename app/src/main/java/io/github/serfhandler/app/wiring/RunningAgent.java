@@ -7,13 +7,13 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.files.Directories;
-import io.github.serfhandler.files.OwnFile;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.health.DrainOrder;
-import io.github.serfhandler.health.ServiceMonitor;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.registry.DrainRequest;
+import io.github.serfhandler.service.registry.ServiceMonitor;
 import io.github.serfhandler.util.FileLock;
 import io.github.serfhandler.util.TimedExchange;
 import java.io.IOException;
@@ -103,7 +103,7 @@ public final class RunningAgent {
 
   /** Returns the file that {@code agent} locks. */
   public static Path lockFile(Path confDir) {
-    return confDir.resolve(OwnFile.FOLDER).resolve("agent.lock");
+    return confDir.resolve(StateFile.FOLDER).resolve("agent.lock");
   }
 
   /** Opens it, for the owner alone: who may read a file may lock it, and so keep the agent out. */
@@ -159,7 +159,7 @@ public final class RunningAgent {
 
   /** Returns the path of a status file, for a message. */
   public Path file(String name) {
-    return confDir.resolve(OwnFile.FOLDER).resolve(name);
+    return confDir.resolve(StateFile.FOLDER).resolve(name);
   }
 
   private Optional<JsonValue> read(String name) {
@@ -179,8 +179,8 @@ public final class RunningAgent {
   }
 
   /** Lets the agent carry out an order; empty if the command has to do so itself. */
-  public Optional<DrainOrder.Outcome> order(DrainOrder order) {
-    return ask(CommandRoutes.DRAIN, order.json()).map(DrainOrder.Outcome::of);
+  public Optional<DrainRequest.Outcome> order(DrainRequest order) {
+    return ask(CommandRoutes.DRAIN, order.json()).map(DrainRequest.Outcome::of);
   }
 
   private Optional<JsonValue> ask(String path, JsonObject question) {
@@ -217,6 +217,6 @@ public final class RunningAgent {
   private boolean isOfAgent(Path socket) throws IOException {
     Object owner = Files.getAttribute(socket, "unix:uid", LinkOption.NOFOLLOW_LINKS);
     return owner.equals(0)
-        || owner.equals(Files.getAttribute(confDir.resolve(OwnFile.FOLDER), "unix:uid"));
+        || owner.equals(Files.getAttribute(confDir.resolve(StateFile.FOLDER), "unix:uid"));
   }
 }

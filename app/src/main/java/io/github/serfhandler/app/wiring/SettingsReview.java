@@ -1,16 +1,16 @@
 package io.github.serfhandler.app.wiring;
 
 import io.github.serfhandler.app.settings.FileRights;
-import io.github.serfhandler.app.settings.PathOverlaps;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.settings.UnusedSettings;
+import io.github.serfhandler.app.settings.validation.PathOverlaps;
+import io.github.serfhandler.app.settings.validation.UnusedSettings;
+import io.github.serfhandler.config.validation.SchemaException;
 import io.github.serfhandler.files.FileSpec;
-import io.github.serfhandler.http.TlsFiles;
-import io.github.serfhandler.rule.SchemaException;
+import io.github.serfhandler.util.http.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

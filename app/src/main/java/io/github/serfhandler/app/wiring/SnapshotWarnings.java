@@ -1,7 +1,6 @@
 package io.github.serfhandler.app.wiring;
 
 import com.google.errorprone.annotations.FormatMethod;
-import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -12,16 +11,17 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.PublishedConfig;
+import io.github.serfhandler.config.validation.KeyPattern;
+import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.handler.ScriptSpec;
 import io.github.serfhandler.handler.SerfHandlerProxy;
-import io.github.serfhandler.health.LocalService;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.render.ServiceName;
-import io.github.serfhandler.rule.KeyPattern;
-import io.github.serfhandler.rule.Rule;
+import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.advice.Nearest;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -9,26 +9,26 @@ import io.github.serfhandler.catalog.GuardSettings;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
-import io.github.serfhandler.config.CatalogMetadata;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.FleetIdentity;
-import io.github.serfhandler.config.MetadataFollower;
-import io.github.serfhandler.config.PublishedMetadata;
-import io.github.serfhandler.config.Publisher;
 import io.github.serfhandler.config.Replica;
-import io.github.serfhandler.config.SigningKey;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.UpdateValidator;
+import io.github.serfhandler.config.metadata.CatalogMetadata;
+import io.github.serfhandler.config.metadata.MetadataWatcher;
+import io.github.serfhandler.config.metadata.PublishedMetadata;
+import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.config.publish.SigningKey;
+import io.github.serfhandler.config.sync.PeerSecret;
+import io.github.serfhandler.config.validation.ChangeCommands;
+import io.github.serfhandler.config.validation.Rule;
+import io.github.serfhandler.config.validation.Rules;
 import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.ProductSelection;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.record.NodeRecords;
-import io.github.serfhandler.rule.ChangeCommands;
-import io.github.serfhandler.rule.Rule;
-import io.github.serfhandler.rule.Rules;
-import io.github.serfhandler.sync.PeerSecret;
+import io.github.serfhandler.service.replication.NodeRecords;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -112,7 +112,7 @@ public final class Wiring {
           ChangeCommands.runOnce(
               settings.value(SettingsTable.CONFIG_RULES),
               settings.value(SettingsTable.CONF_DIR),
-              System.getLogger(Rules.class.getPackageName())));
+              System.getLogger("io.github.serfhandler.rule")));
     }
     return replica;
   }
@@ -126,7 +126,7 @@ public final class Wiring {
     return new Rules(
         rules,
         settings.value(SettingsTable.CONF_DIR).resolve(Discovery.OWN_FOLDER),
-        System.getLogger(Rules.class.getPackageName()));
+        System.getLogger("io.github.serfhandler.rule"));
   }
 
   /**
@@ -247,7 +247,7 @@ public final class Wiring {
   /** What applications have registered, as the configuration directory has it now. */
   public static CatalogMetadata metadata(ConfigStore store, Consumer<String> warnings) {
     try {
-      return new CatalogMetadata(MetadataFollower.read(store));
+      return new CatalogMetadata(MetadataWatcher.read(store));
     } catch (StoreException e) {
       warnings.accept("cannot read the tags of services: " + e.getMessage());
     } catch (InterruptedException e) {

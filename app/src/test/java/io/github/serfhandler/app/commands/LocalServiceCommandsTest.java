@@ -5,20 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.app.commands.service.DrainWait;
 import io.github.serfhandler.app.wiring.CommandRoutes;
 import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;
-import io.github.serfhandler.health.DrainOrder;
-import io.github.serfhandler.health.LocalServices;
-import io.github.serfhandler.health.RegistrationBody;
-import io.github.serfhandler.health.ServiceTags;
-import io.github.serfhandler.http.HttpServer;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.definition.RegistrationBody;
+import io.github.serfhandler.service.registry.DrainRequest;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.Records;
 import io.github.serfhandler.util.TimedExchange;
+import io.github.serfhandler.util.http.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -245,7 +246,7 @@ class LocalServiceCommandsTest {
 
   private String drain(SocketAddress server, long until) throws Exception {
     String body =
-        new DrainOrder(null, /* inUse= */ false, "", /* mustExist= */ false)
+        new DrainRequest(null, /* inUse= */ false, "", /* mustExist= */ false)
             .json()
             .with(CommandRoutes.CONF_DIR, JsonValue.of(conf.toString()))
             .with(CommandRoutes.UNTIL, JsonValue.of(until))

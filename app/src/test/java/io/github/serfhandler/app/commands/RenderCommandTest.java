@@ -3,7 +3,7 @@ package io.github.serfhandler.app.commands;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.serfhandler.files.FilePreview;
+import io.github.serfhandler.files.managed.FilePreview;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

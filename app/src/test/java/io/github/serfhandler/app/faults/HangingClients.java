@@ -3,10 +3,10 @@ package io.github.serfhandler.app.faults;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.github.serfhandler.config.Update;
-import io.github.serfhandler.sync.PeerClient;
-import io.github.serfhandler.sync.PeerClient.RemoteKey;
-import io.github.serfhandler.sync.PeerException;
-import io.github.serfhandler.sync.PeerSecret;
+import io.github.serfhandler.config.sync.PeerClient;
+import io.github.serfhandler.config.sync.PeerClient.RemoteKey;
+import io.github.serfhandler.config.sync.PeerException;
+import io.github.serfhandler.config.sync.PeerSecret;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -7,7 +7,7 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.system.ConfigFleet;
-import io.github.serfhandler.config.ConfigMessage;
+import io.github.serfhandler.config.publish.ConfigMessage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

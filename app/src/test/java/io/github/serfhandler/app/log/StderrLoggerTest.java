@@ -36,7 +36,8 @@ class StderrLoggerTest {
 
   @Test
   void writesALineWithTimeLevelAndTopic() {
-    logger("io.github.serfhandler.discovery.Follower").log(Level.WARNING, "the agent is gone");
+    logger("io.github.serfhandler.discovery.MembershipPoller")
+        .log(Level.WARNING, "the agent is gone");
     assertThat(written()).isEqualTo("TIME WARN  discovery: the agent is gone\n");
   }
 

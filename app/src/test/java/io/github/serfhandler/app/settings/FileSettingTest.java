@@ -10,7 +10,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.ManagedFiles;
+import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -3,11 +3,11 @@ package io.github.serfhandler.app.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.github.serfhandler.health.CheckKind;
-import io.github.serfhandler.health.CheckOptions;
-import io.github.serfhandler.health.CheckSpec;
-import io.github.serfhandler.health.LocalService;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckOptions;
+import io.github.serfhandler.service.check.CheckSpec;
+import io.github.serfhandler.service.definition.LocalService;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.settings;
 
+import io.github.serfhandler.app.settings.legacy.FormerNames;
 import io.github.serfhandler.client.SafeText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.config.PublicKey;
-import io.github.serfhandler.config.SigningKey;
+import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.source.KeyLayout;
 import java.net.InetSocketAddress;
 import java.time.Duration;

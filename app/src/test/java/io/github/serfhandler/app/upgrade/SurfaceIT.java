@@ -7,7 +7,7 @@ import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.PlainPair;
+import io.github.serfhandler.config.kv.PlainPair;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;

@@ -3,11 +3,11 @@ package io.github.serfhandler.app.upgrade;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.CommandTable;
 import io.github.serfhandler.app.commands.Commands;
-import io.github.serfhandler.app.settings.FormerNames;
-import io.github.serfhandler.app.settings.FormerNames.FormerName;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsSchema;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.settings.legacy.FormerNames;
+import io.github.serfhandler.app.settings.legacy.FormerNames.FormerName;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
@@ -88,7 +88,7 @@ class SurfaceTest {
   @Test
   void keepsHttpRoutes() throws IOException {
     Path sources = Path.of("..", "core/src/main/java/io/github/serfhandler");
-    for (String part : List.of("api", "metrics")) {
+    for (String part : List.of("network/api", "network/metrics")) {
       try (Stream<Path> files = Files.walk(sources.resolve(part))) {
         files
             .filter(file -> file.toString().endsWith(".java"))

@@ -9,10 +9,10 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
-import io.github.serfhandler.fleet.FleetWatch;
-import io.github.serfhandler.health.LocalServices;
-import io.github.serfhandler.metrics.Metrics;
+import io.github.serfhandler.cluster.status.ClusterMonitor;
+import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.testkit.Certificates;
 import io.github.serfhandler.testkit.FreePort;
 import java.io.IOException;
@@ -33,14 +33,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The HTTP API with certificates of {@code openssl}. */
 class ApiTlsIT {
-  private static final FleetWatch FLEET =
-      new FleetWatch(
+  private static final ClusterMonitor FLEET =
+      new ClusterMonitor(
           () -> SerfClient.open(SerfClientOptions.defaults()),
           new ProblemList(Clock.systemUTC()),
           "",
           Clock.systemUTC(),
           System::nanoTime,
-          System.getLogger(FleetWatch.class.getName()));
+          System.getLogger(ClusterMonitor.class.getName()));
 
   @TempDir static Path folder;
   private static Certificates first;

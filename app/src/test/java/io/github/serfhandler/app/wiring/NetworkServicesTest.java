@@ -12,14 +12,14 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
-import io.github.serfhandler.fleet.FleetWatch;
-import io.github.serfhandler.health.LocalServices;
 import io.github.serfhandler.json.JsonObject;
-import io.github.serfhandler.metrics.Metrics;
+import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.testkit.FreePort;
 import java.io.File;
 import java.io.IOException;
@@ -41,14 +41,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class NetworkServicesTest {
-  private static final FleetWatch FLEET =
-      new FleetWatch(
+  private static final ClusterMonitor FLEET =
+      new ClusterMonitor(
           () -> SerfClient.open(SerfClientOptions.defaults()),
           new ProblemList(Clock.systemUTC()),
           "",
           Clock.systemUTC(),
           System::nanoTime,
-          System.getLogger(FleetWatch.class.getName()));
+          System.getLogger(ClusterMonitor.class.getName()));
 
   private static Settings listen(int port, String products) {
     return listen(port, Map.of("--products", products));

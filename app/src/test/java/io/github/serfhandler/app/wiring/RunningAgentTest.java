@@ -3,7 +3,7 @@ package io.github.serfhandler.app.wiring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.settings.SettingsLoader;
-import io.github.serfhandler.health.DrainOrder;
+import io.github.serfhandler.service.registry.DrainRequest;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -44,7 +44,8 @@ class RunningAgentTest {
       for (int i = 0; i < 3; i++) {
         assertThat(agent.status("status.json").orElseThrow().required("pid").asLong()).isEqualTo(7);
       }
-      assertThat(agent.order(new DrainOrder(null, /* inUse= */ false, "", /* mustExist= */ false)))
+      assertThat(
+              agent.order(new DrainRequest(null, /* inUse= */ false, "", /* mustExist= */ false)))
           .isEmpty();
       assertThat(agent.silence().orElseThrow()).contains(conf + " does not answer");
       int questions = 0;

@@ -3,6 +3,8 @@ package io.github.serfhandler.app.commands.config;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.commands.config.backup.ExportCommand;
+import io.github.serfhandler.app.commands.config.backup.ImportCommand;
 import io.github.serfhandler.app.settings.InvalidValueException;
 import io.github.serfhandler.app.settings.ValueType;
 import io.github.serfhandler.catalog.NameRules;
@@ -57,7 +59,7 @@ public final class ConfigCommands {
   }
 
   /** Returns an argument if it is a legal name. */
-  static String legal(String what, String name) {
+  public static String legal(String what, String name) {
     try {
       return NameRules.requireLegal(what, name);
     } catch (IllegalArgumentException e) {

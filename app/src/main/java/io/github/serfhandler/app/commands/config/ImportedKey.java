@@ -16,13 +16,13 @@ import java.util.Optional;
  * @param name the name for messages: {@code PRODUCT/KEY}, or the name of a KV pair
  * @param number the exported version; empty for a key from Consul
  */
-record ImportedKey(String name, Key key, JsonObject content, Optional<Long> number) {
+public record ImportedKey(String name, Key key, JsonObject content, Optional<Long> number) {
   /**
    * Checks that nodes can store the content, so that no node has to reject it.
    *
    * @throws io.github.serfhandler.config.RejectedException if they cannot
    */
-  ImportedKey {
+  public ImportedKey {
     byte[] unused = Update.of(key, number.orElse(1L), content).fileBytes();
   }
 

@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.commands.config;
 
-import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.settings.Settings;
@@ -19,6 +18,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.source.ValueFormat;
+import io.github.serfhandler.util.advice.Nearest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -33,7 +33,7 @@ public final class LocalCopy {
   /** Gossip takes a second or two; long contents are fetched then. */
   private static final Duration ARRIVAL = Duration.ofSeconds(10);
 
-  static final String SEE_LIST =
+  public static final String SEE_LIST =
       "run this on a node of the product; see: serf-handler config list, and --conf-dir";
 
   private final Settings settings;
@@ -45,7 +45,7 @@ public final class LocalCopy {
     this.store = invocation.configStore();
   }
 
-  ConfigStore store() {
+  public ConfigStore store() {
     return store;
   }
 
@@ -90,7 +90,7 @@ public final class LocalCopy {
    * published; empty if this node has neither. Warns if somebody has edited the file, which has
    * something else then.
    */
-  Optional<Update> newest(Key key, Invocation invocation) throws InterruptedException {
+  public Optional<Update> newest(Key key, Invocation invocation) throws InterruptedException {
     List<Entry> history = store.history(key);
     if (history.isEmpty()) {
       return unmanaged(key);
@@ -184,7 +184,7 @@ public final class LocalCopy {
   }
 
   /** Fails if a schema of this node rejects a content, which would be published in vain. */
-  void checkSchemas(Key key, JsonObject content) throws InterruptedException {
+  public void checkSchemas(Key key, JsonObject content) throws InterruptedException {
     Optional<String> reason = Wiring.rules(settings).forAuthor().violation(key, content);
     if (reason.isPresent()) {
       throw new FailedException(
@@ -216,7 +216,7 @@ public final class LocalCopy {
   }
 
   /** Returns the file that programs read. */
-  Path file(Key key) {
+  public Path file(Key key) {
     return key.file(settings.value(SettingsTable.CONF_DIR));
   }
 

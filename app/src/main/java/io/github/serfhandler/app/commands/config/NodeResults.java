@@ -12,13 +12,13 @@ import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.config.ConfigMessage;
+import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
-import io.github.serfhandler.config.Publisher;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
-import io.github.serfhandler.fleet.FleetQuery;
+import io.github.serfhandler.config.publish.ConfigMessage;
+import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.json.JsonValue;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -190,7 +190,7 @@ final class NodeResults {
 
   /** Sends the update as a query that the nodes answer with their result. */
   void query(Payload payload, long start) {
-    FleetQuery.Answers found =
+    ClusterQuery.Answers found =
         fleet.query(
             QueryRequest.builder(Publisher.nameOf(update)).payload(payload).timeout(limit(start)),
             results.keySet().stream().filter(node -> !fleet.runsNone(node)).toList(),

@@ -6,7 +6,7 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.PlainPair;
+import io.github.serfhandler.config.kv.PlainPair;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -17,22 +17,22 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
-import io.github.serfhandler.config.ConfigEvent;
+import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.SerfOnlyNodes;
+import io.github.serfhandler.cluster.status.NodeStatus;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
-import io.github.serfhandler.config.FirstStatusFormat;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Publisher;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.RolloutProgress;
-import io.github.serfhandler.config.SigningKey;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
-import io.github.serfhandler.fleet.FleetQuery;
-import io.github.serfhandler.fleet.KnownNodes;
-import io.github.serfhandler.fleet.NodeStatus;
-import io.github.serfhandler.fleet.SerfOnlyNodes;
+import io.github.serfhandler.config.legacy.LegacyStatusFormat;
+import io.github.serfhandler.config.publish.ConfigEvent;
+import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.json.JsonException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -291,12 +291,12 @@ public final class ProductNodes {
       String subject, Collection<String> expected, boolean isForAll, Duration timeout) {
     SortedMap<String, ConfigStatus> statuses = new TreeMap<>(NaturalOrder.INSTANCE);
     SortedMap<String, String> errors = new TreeMap<>(NaturalOrder.INSTANCE);
-    FleetQuery.Answers found = query(question(subject, timeout), expected, isForAll);
+    ClusterQuery.Answers found = query(question(subject, timeout), expected, isForAll);
     add(found, statuses, errors);
     SortedSet<String> first = names();
     errors.forEach(
         (node, error) -> {
-          if (FirstStatusFormat.isRequested(error)) {
+          if (LegacyStatusFormat.isRequested(error)) {
             first.add(node);
           }
         });
@@ -305,8 +305,8 @@ public final class ProductNodes {
     }
     hasFirstFormat = true;
     errors.keySet().removeAll(first);
-    FleetQuery.Answers others =
-        query(question(FirstStatusFormat.question(subject), timeout), first, false);
+    ClusterQuery.Answers others =
+        query(question(LegacyStatusFormat.question(subject), timeout), first, false);
     add(others, statuses, errors);
     SortedSet<String> silent = names();
     silent.addAll(found.silent());
@@ -325,7 +325,7 @@ public final class ProductNodes {
   }
 
   private void add(
-      FleetQuery.Answers found, Map<String, ConfigStatus> statuses, Map<String, String> errors) {
+      ClusterQuery.Answers found, Map<String, ConfigStatus> statuses, Map<String, String> errors) {
     found
         .answers()
         .forEach(
@@ -376,7 +376,7 @@ public final class ProductNodes {
     Set<String> first = new HashSet<>();
     for (Map.Entry<String, Payload> answer :
         query(question(product, Duration.ofSeconds(1)), nodes, false).answers().entrySet()) {
-      if (FirstStatusFormat.isRequested(answer.getValue().text())) {
+      if (LegacyStatusFormat.isRequested(answer.getValue().text())) {
         first.add(answer.getKey());
       }
     }
@@ -417,11 +417,11 @@ public final class ProductNodes {
    *
    * @param isForAll whether the others are asked, too, and can answer until these have
    */
-  public FleetQuery.Answers query(
+  public ClusterQuery.Answers query(
       QueryRequest.Builder question, Collection<String> expected, boolean isForAll) {
     Set<String> open = new HashSet<>(expected);
-    FleetQuery nodes =
-        new FleetQuery(
+    ClusterQuery nodes =
+        new ClusterQuery(
                 client,
                 catalog.nodes().stream().map(Node::name).toList(),
                 (node, answer) -> {
@@ -431,7 +431,7 @@ public final class ProductNodes {
             .notWaitingFor(serfOnly());
     showProgress(0, expected.size());
     try {
-      FleetQuery.Answers found =
+      ClusterQuery.Answers found =
           isForAll ? nodes.all(question, expected) : nodes.only(question, expected);
       expect(found.answers().keySet());
       expect(found.busy().keySet());

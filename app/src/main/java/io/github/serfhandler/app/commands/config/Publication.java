@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.commands.config;
 
-import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
@@ -23,6 +22,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.FreeText;
+import io.github.serfhandler.util.advice.Nearest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +61,7 @@ public final class Publication {
       Setting.ofSwitch("--force", "also replace values that were changed after the export");
 
   /** The options of an import. */
-  static final List<Setting<?>> IMPORT_OPTIONS =
+  public static final List<Setting<?>> IMPORT_OPTIONS =
       List.of(FORCE, DryRun.OPTION, MESSAGE, NodeResults.WAIT, NodeResults.TIMEOUT, ALL_AT_ONCE);
 
   /** The options of a command that publishes. */
@@ -105,7 +105,7 @@ public final class Publication {
   private @Nullable ImportedKey imported;
 
   /** An update is published, but some nodes have not confirmed it. */
-  static final class UnconfirmedException extends FailedException {
+  public static final class UnconfirmedException extends FailedException {
     private static final long serialVersionUID = 1L;
 
     UnconfirmedException(String message) {
@@ -182,7 +182,7 @@ public final class Publication {
    *
    * @throws OutdatedException if the nodes have a value that only {@code --force} replaces
    */
-  static int runImport(Invocation invocation, String command, ImportedKey saved)
+  public static int runImport(Invocation invocation, String command, ImportedKey saved)
       throws InterruptedException {
     boolean unused = checkOptions(invocation);
     try (SerfClient client = Wiring.client(invocation.settings())) {

@@ -1,11 +1,11 @@
 package io.github.serfhandler.app.commands.config;
 
-import io.github.serfhandler.advice.Nearest;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StandardStreams;
+import io.github.serfhandler.app.commands.config.input.InputFile;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.ConfigStore;
@@ -16,6 +16,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.advice.Nearest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -27,7 +28,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The commands that change a key on all nodes: publish, delete and rollback. Stateless. */
-final class PublishCommands {
+public final class PublishCommands {
   private static final String STANDARD_INPUT = "-";
 
   private static final Setting<Long> TO =
@@ -40,7 +41,7 @@ final class PublishCommands {
   private PublishCommands() {}
 
   /** Creates a command that publishes, with the options for that. */
-  static Command command(String name, String summary, Command.Work work) {
+  public static Command command(String name, String summary, Command.Work work) {
     return new Command(name, summary, work)
         .options(Publication.OPTIONS.toArray(new Setting<?>[0]))
         .settings(
@@ -127,7 +128,7 @@ final class PublishCommands {
   }
 
   /** Reads at most one byte more than a maximum. */
-  static byte[] bytes(String file, int max, Invocation invocation) {
+  public static byte[] bytes(String file, int max, Invocation invocation) {
     boolean isStandardInput = file.equals(STANDARD_INPUT);
     String name = isStandardInput ? "standard input" : SafeText.escape(file);
     if (isStandardInput && StandardStreams.inIsTerminal()) {

@@ -4,14 +4,14 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.cluster.rollout.Rollout;
+import io.github.serfhandler.cluster.rollout.Rollout.FailedTurn;
+import io.github.serfhandler.cluster.rollout.Rollout.Turn;
+import io.github.serfhandler.cluster.rollout.RolloutCoordinator;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
-import io.github.serfhandler.rollout.Rollout;
-import io.github.serfhandler.rollout.Rollout.FailedTurn;
-import io.github.serfhandler.rollout.Rollout.Turn;
-import io.github.serfhandler.rollout.RolloutLead;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /** Prints what happens to an update that a command publishes in turns. Not thread-safe. */
-final class RollingOutput implements RolloutLead.Observer {
+final class RollingOutput implements RolloutCoordinator.Observer {
   /** What a node needs besides the time of proof, for the estimate. */
   private static final Duration EFFORT = Duration.ofSeconds(8);
 
@@ -63,7 +63,7 @@ final class RollingOutput implements RolloutLead.Observer {
 
   /** Prints what has changed since the last step. */
   @Override
-  public void changed(RolloutLead lead) {
+  public void changed(RolloutCoordinator lead) {
     Rollout rollout = lead.rollout();
     announce(lead.update(), rollout);
     List<Turn> all = rollout.turns();

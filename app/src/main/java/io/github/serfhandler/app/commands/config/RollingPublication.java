@@ -10,19 +10,19 @@ import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfConnectionException;
+import io.github.serfhandler.cluster.rollout.Rollout;
+import io.github.serfhandler.cluster.rollout.RolloutCoordinator;
+import io.github.serfhandler.cluster.rollout.RolloutEnd;
+import io.github.serfhandler.cluster.rollout.RolloutParticipant;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.RolloutProgress;
-import io.github.serfhandler.config.TooLongException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
-import io.github.serfhandler.rollout.NodeTurn;
-import io.github.serfhandler.rollout.Rollout;
-import io.github.serfhandler.rollout.RolloutEnd;
-import io.github.serfhandler.rollout.RolloutLead;
+import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.util.List;
@@ -47,10 +47,10 @@ final class RollingPublication {
           Rollout.SOAK.toSeconds() + "s",
           "with --rolling, how long each turn must work before the next");
 
-  private final RolloutLead.Host host;
+  private final RolloutCoordinator.Host host;
   private final ProductNodes fleet;
   private final ProductNodes.Answers answers;
-  private final RolloutLead.Options options;
+  private final RolloutCoordinator.Options options;
   private final RollingOutput output;
 
   /** The highest number that counts: any member can claim one, and what was taken back is over. */
@@ -59,7 +59,7 @@ final class RollingPublication {
   private RollingPublication(
       Invocation invocation, SerfClient client, ProductNodes fleet, Key key, Duration timeout) {
     this.host =
-        RolloutLead.Host.of(
+        RolloutCoordinator.Host.of(
             client,
             Wiring.records(invocation.settings()),
             members -> fleet.serfOnly(),
@@ -67,7 +67,7 @@ final class RollingPublication {
     this.fleet = fleet;
     this.answers = fleet.askBeforeChange(key, Duration.ZERO);
     this.options =
-        new RolloutLead.Options(
+        new RolloutCoordinator.Options(
             invocation.value(SOAK),
             timeout,
             Wiring.limits(invocation.settings()),
@@ -137,8 +137,8 @@ final class RollingPublication {
     }
   }
 
-  private RolloutLead takeBack(Key key, long number) {
-    return RolloutLead.ofReturn(host, options, output, key, number);
+  private RolloutCoordinator takeBack(Key key, long number) {
+    return RolloutCoordinator.ofReturn(host, options, output, key, number);
   }
 
   /**
@@ -200,7 +200,7 @@ final class RollingPublication {
 
   private int publish(Update next) throws InterruptedException {
     StopSignal stop = StopSignal.install();
-    RolloutLead lead = RolloutLead.of(host, options, output, next);
+    RolloutCoordinator lead = RolloutCoordinator.of(host, options, output, next);
     lead(lead, stop);
     Update update = lead.update();
     if (lead.rollout().failure().isPresent()) {
@@ -224,7 +224,7 @@ final class RollingPublication {
         return;
       } catch (SerfConnectionException e) {
         output.unreachable(String.valueOf(e.getMessage()));
-        boolean isLate = System.nanoTime() - begin > NodeTurn.SILENCE.toNanos();
+        boolean isLate = System.nanoTime() - begin > RolloutParticipant.SILENCE.toNanos();
         if (isLate || stop.await(Rollout.ROUND)) {
           throw e;
         }
@@ -233,18 +233,19 @@ final class RollingPublication {
   }
 
   /** Leads the rollout to its end. */
-  private void lead(RolloutLead lead, StopSignal stop) throws InterruptedException {
+  private void lead(RolloutCoordinator lead, StopSignal stop) throws InterruptedException {
     try {
       for (Optional<Duration> pause = lead.step(); pause.isPresent(); pause = lead.step()) {
         if (stop.await(pause.get())) {
           int having = lead.rollout().having().size();
           if (stop.isUrgent()) {
-            Duration all = NodeTurn.SILENCE.plus(NodeTurn.SLOT.multipliedBy(having));
+            Duration all =
+                RolloutParticipant.SILENCE.plus(RolloutParticipant.SLOT.multipliedBy(having));
             throw new FailedException(
                 "%s was not published; the nodes go back to the old version by themselves within %d min"
                     .formatted(lead.update(), all.toMinutes() + 1));
           }
-          stop.allowToFinish(NodeTurn.SLOT.multipliedBy(having + 1L));
+          stop.allowToFinish(RolloutParticipant.SLOT.multipliedBy(having + 1L));
           lead.fail("it was interrupted");
         }
       }

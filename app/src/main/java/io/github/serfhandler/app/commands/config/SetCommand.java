@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The command {@code config set}: makes {@link MemberChange}s in the newest content, or in a new
- * key, and publishes the result. Stateless.
+ * The command {@code config set}: makes {@link FieldEdit}s in the newest content, or in a new key,
+ * and publishes the result. Stateless.
  *
  * <p>If somebody else publishes meanwhile, the changes are made again in that version, so that both
  * last. Only if the other one has changed the same members, this fails.
@@ -43,18 +43,18 @@ final class SetCommand {
 
   private static int set(Invocation invocation) throws InterruptedException {
     Key key = ConfigCommands.key(invocation);
-    List<MemberChange> changes = changes(invocation);
+    List<FieldEdit> changes = changes(invocation);
     StringBuilder command = new StringBuilder(LocalCopy.command("set", key));
     changes.forEach(change -> command.append(' ').append(ShellWord.of(change.argument())));
     LocalCopy local = new LocalCopy(invocation);
     boolean onlyRemoves = invocation.arguments().size() == 2;
-    List<MemberChange.Result> first = List.of();
+    List<FieldEdit.Result> first = List.of();
     for (int attempt = 1; ; attempt++) {
       Update base =
           onlyRemoves
               ? local.existing(key, invocation)
               : local.newest(key, invocation).orElse(Update.ofDeletion(key, 0));
-      List<MemberChange.Result> results = apply(changes, base.content().orElse(JsonObject.EMPTY));
+      List<FieldEdit.Result> results = apply(changes, base.content().orElse(JsonObject.EMPTY));
       Optional<JsonObject> content = Optional.of(results.get(results.size() - 1).content());
       try {
         local.checkRules(base, content);
@@ -84,17 +84,17 @@ final class SetCommand {
     }
   }
 
-  private static List<MemberChange> changes(Invocation invocation) {
+  private static List<FieldEdit> changes(Invocation invocation) {
     List<String> arguments = invocation.arguments().subList(2, invocation.arguments().size());
-    List<MemberChange> changes = new ArrayList<>();
+    List<FieldEdit> changes = new ArrayList<>();
     if (arguments.size() == 2 && arguments.stream().noneMatch(one -> one.matches(".*[=@].*"))) {
       throw new UsageException("write one argument: " + ShellWord.of(String.join("=", arguments)));
     }
     for (String argument : arguments) {
-      changes.add(MemberChange.parse(argument, file -> PublishCommands.bytes(file, invocation)));
+      changes.add(FieldEdit.parse(argument, file -> PublishCommands.bytes(file, invocation)));
     }
     invocation.given(REMOVE).orElse(List.of()).stream()
-        .map(MemberChange::ofRemoval)
+        .map(FieldEdit::ofRemoval)
         .forEach(changes::add);
     if (changes.isEmpty()) {
       throw new UsageException("NAME=VALUE is missing, as port=5433");
@@ -103,11 +103,11 @@ final class SetCommand {
   }
 
   /** Makes the changes one after the other. */
-  private static List<MemberChange.Result> apply(List<MemberChange> changes, JsonObject base) {
-    List<MemberChange.Result> results = new ArrayList<>();
+  private static List<FieldEdit.Result> apply(List<FieldEdit> changes, JsonObject base) {
+    List<FieldEdit.Result> results = new ArrayList<>();
     JsonObject content = base;
-    for (MemberChange change : changes) {
-      MemberChange.Result result = change.applyTo(content);
+    for (FieldEdit change : changes) {
+      FieldEdit.Result result = change.applyTo(content);
       results.add(result);
       content = result.content();
     }
@@ -116,7 +116,7 @@ final class SetCommand {
 
   /** Fails if somebody else has changed the same members, and differently. */
   private static void requireSame(
-      List<MemberChange.Result> first, List<MemberChange.Result> now, Update base) {
+      List<FieldEdit.Result> first, List<FieldEdit.Result> now, Update base) {
     for (int i = 0; i < first.size(); i++) {
       Optional<?> before = now.get(i).before();
       if (!before.equals(first.get(i).before()) && !before.equals(first.get(i).after())) {

@@ -2,12 +2,12 @@ package io.github.serfhandler.app.commands.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.serfhandler.config.ConfigMessage;
+import io.github.serfhandler.cluster.status.NodeStatus;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.discovery.FailedMembers;
-import io.github.serfhandler.fleet.NodeStatus;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.Records;
@@ -172,7 +172,7 @@ public final class FakeFleet implements AutoCloseable {
   }
 
   /** Removes the key from a node. */
-  FakeFleet doesNotHold(String node) {
+  public FakeFleet doesNotHold(String node) {
     return answer("config_status", node, answer(List.of(), Optional.empty()));
   }
 
@@ -218,7 +218,7 @@ public final class FakeFleet implements AutoCloseable {
   }
 
   /** Checks that no user event was sent. */
-  void assertNoEvent() {
+  public void assertNoEvent() {
     assertThat(agent.requests("event")).isEmpty();
   }
 

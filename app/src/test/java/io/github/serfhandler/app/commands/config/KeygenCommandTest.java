@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.PublicKey;
-import io.github.serfhandler.config.SigningKey;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.publish.SigningKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,18 +4,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.text.LineDiff;
+import io.github.serfhandler.cluster.rollout.BatchQuery;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.LentVersion;
-import io.github.serfhandler.config.PlainPair;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.kv.PlainPair;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.rollout.TurnQuery;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -308,7 +308,7 @@ class LocalCommandsTest {
         .assertFailed(
             1, "node2 may have a newer version on trial", "rollback shop db --to=VERSION");
     fleet.assertNoEvent();
-    assertThat(fleet.queries(TurnQuery.NAME)).isEmpty();
+    assertThat(fleet.queries(BatchQuery.NAME)).isEmpty();
     fleet.hasHeard("node1"); // Nothing is on its way.
     assertThat(run("rollback", "shop", "db", fleet.option()).assertDone().out())
         .startsWith("published shop/db version 14 ");

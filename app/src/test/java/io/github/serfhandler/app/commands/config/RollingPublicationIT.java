@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
-import io.github.serfhandler.rollout.TurnAnswer;
-import io.github.serfhandler.rollout.TurnAnswer.State;
+import io.github.serfhandler.cluster.rollout.BatchResponse;
+import io.github.serfhandler.cluster.rollout.BatchResponse.State;
 import io.github.serfhandler.testkit.Request;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -31,7 +31,7 @@ class RollingPublicationIT {
   void publishFirst() {
     for (String node : List.of("node1", "node2", "node10")) {
       FakeFleet unused = fleet.holds(node, 12);
-      answer(node, new TurnAnswer(State.LENT, true, 1, 60, ""));
+      answer(node, new BatchResponse(State.LENT, true, 1, 60, ""));
     }
   }
 
@@ -40,7 +40,7 @@ class RollingPublicationIT {
     fleet.close();
   }
 
-  private void answer(String node, TurnAnswer answer) {
+  private void answer(String node, BatchResponse answer) {
     FakeFleet unused =
         fleet.answer("config_turn", node, new String(answer.payload(), StandardCharsets.UTF_8));
   }
@@ -73,7 +73,7 @@ class RollingPublicationIT {
 
   @Test
   void publishesNothingThatANodeRejects() throws IOException {
-    answer("node2", new TurnAnswer(State.REJECTED, true, 0, -1, "/port: type"));
+    answer("node2", new BatchResponse(State.REJECTED, true, 0, -1, "/port: type"));
     PackagedProgram program = publish("{\"port\": \"a\"}");
     assertThat(program.status()).isEqualTo(1);
     assertThat(program.err())
@@ -89,7 +89,7 @@ class RollingPublicationIT {
     PackagedProgram program = start("{\"port\": 1}");
     Waiting.until(
         "a second message", () -> assertThat(fleet.queries("config_turn")).hasSizeGreaterThan(1));
-    answer("node2", new TurnAnswer(State.LENT, true, 1, 60, ""));
+    answer("node2", new BatchResponse(State.LENT, true, 1, 60, ""));
     assertThat(program.status()).as(program.toString()).isZero();
   }
 
@@ -100,7 +100,7 @@ class RollingPublicationIT {
 
   @Test
   void aSignalTakesItBack() throws IOException {
-    answer("node2", new TurnAnswer(State.LENT, true, 1, -1, "restarting"));
+    answer("node2", new BatchResponse(State.LENT, true, 1, -1, "restarting"));
     PackagedProgram program = start("{\"port\": 1}");
     Waiting.until(
         "the first turn", () -> assertThat(fleet.queries("config_turn")).hasSizeGreaterThan(1));
@@ -108,7 +108,7 @@ class RollingPublicationIT {
     Waiting.until(
         "the message to give it back", () -> assertThat(last("config_turn")).contains(" 0\""));
     for (String node : List.of("node1", "node2", "node10")) {
-      answer(node, new TurnAnswer(State.RETURNED, true, 0, 1, ""));
+      answer(node, new BatchResponse(State.RETURNED, true, 0, 1, ""));
     }
     assertThat(program.status()).isEqualTo(1);
     assertThat(program.err()).contains("version 13 was not published: it was interrupted");
@@ -117,15 +117,15 @@ class RollingPublicationIT {
 
   @Test
   void tellsWhereItFailedAndWhoHasTheOldVersionAgain() throws IOException {
-    answer("node2", new TurnAnswer(State.LENT, true, 1, -1, "restarting"));
+    answer("node2", new BatchResponse(State.LENT, true, 1, -1, "restarting"));
     PackagedProgram program = start("{\"port\": 1}", "--soak=1s");
     Waiting.until(
         "the first turn", () -> assertThat(fleet.queries("config_turn")).hasSizeGreaterThan(1));
-    answer("node2", new TurnAnswer(State.RETURNED, true, 0, 1, "shop/web is critical: 500"));
+    answer("node2", new BatchResponse(State.RETURNED, true, 0, 1, "shop/web is critical: 500"));
     Waiting.until(
         "the message to give it back", () -> assertThat(last("config_turn")).contains(" 0\""));
     for (String node : List.of("node1", "node10")) {
-      answer(node, new TurnAnswer(State.RETURNED, true, 0, 1, ""));
+      answer(node, new BatchResponse(State.RETURNED, true, 0, 1, ""));
     }
     assertThat(program.status()).isEqualTo(1);
     assertThat(program.out())

@@ -1,0 +1,311 @@
+package io.github.serfhandler.app.commands.cluster;
+
+import io.github.serfhandler.app.cli.Command;
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.commands.service.WhyInstance;
+import io.github.serfhandler.app.settings.Origin;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.wiring.ClusterReport;
+import io.github.serfhandler.app.wiring.Wiring;
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.GuardState;
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.cluster.status.RotationCount;
+import io.github.serfhandler.discovery.GuardStateFile;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.advice.Nearest;
+import java.net.InetAddress;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The commands that print what the tags of the members say: services and nodes. Stateless. */
+public final class CatalogCommands {
+  private static final String HELD = "held";
+  private static final String DOWN = "down";
+
+  private CatalogCommands() {}
+
+  public static Command services() {
+    return new Command("services", "prints the services of the cluster", CatalogCommands::services)
+        .arguments("[PRODUCT[/SERVICE]]")
+        .options(Rows.FORMAT)
+        .settings("rpc products observe conf_dir");
+  }
+
+  /**
+   * An instance of a service, and the status of its node, {@code held} or {@code down}. Immutable.
+   */
+  record Row(String product, String service, Instance instance, String status) {
+    private static final Comparator<Row> ORDER =
+        Comparator.comparing(Row::product).thenComparing(Row::service).thenComparing(Row::instance);
+
+    private String key() {
+      return product + "/" + service + " " + instance;
+    }
+
+    @Override
+    public String toString() {
+      return key() + " " + status;
+    }
+  }
+
+  private static int services(Invocation invocation) {
+    Settings settings = invocation.settings();
+    // Only flags ask for the view of one node; the products of a file are this node's own.
+    boolean isView =
+        settings.origin(SettingsTable.PRODUCTS).source() == Origin.Source.FLAG
+            || settings.origin(SettingsTable.OBSERVE).source() == Origin.Source.FLAG;
+    boolean isJson = invocation.value(Rows.FORMAT); // A table has no space for what is registered.
+    try (SerfClient client = Wiring.client(settings)) {
+      Catalog members = Wiring.records(settings).apply(Catalog.of(client.members()));
+      Catalog catalog =
+          isJson ? Wiring.metadata(invocation.configStore(), notice -> {}).apply(members) : members;
+      GuardState state =
+          new GuardStateFile(Wiring.store(notice -> {}), settings.value(SettingsTable.CONF_DIR))
+              .read(invocation::warn);
+      Instant oldest = Instant.now().minus(settings.value(SettingsTable.GUARD_HOLD));
+      List<Row> rows = rows(catalog, state, oldest);
+      if (isView) {
+        ProductSubscription subscription =
+            Wiring.products(settings)
+                .subscription(catalog, client.stats().agentName(), state.products());
+        rows.removeIf(
+            row ->
+                !subscription.sees(row.product(), row.service())
+                    || !(List.of(HELD, MemberStatus.ALIVE.word()).contains(row.status())
+                        || (row.status().equals(DOWN)
+                            && RotationCount.staysInUse(row.instance().source(), catalog))));
+        unknownProducts(settings, catalog).forEach(invocation::note);
+      }
+      invocation
+          .argument(0)
+          .ifPresent(
+              wanted -> {
+                String hint = hint(wanted, rows);
+                rows.removeIf(
+                    row ->
+                        !wanted.equals(row.product())
+                            && !wanted.equals(row.product() + "/" + row.service()));
+                if (rows.isEmpty()) {
+                  invocation.note("no node announces " + SafeText.quote(wanted) + hint);
+                }
+              });
+      table(rows, catalog, reasons(rows, client, invocation.settings()), isJson).print(invocation);
+      if (!isJson && !isView) {
+        invocation.out().flush();
+        counts(rows, catalog).forEach(invocation::note); // Scripts read the table.
+        Set<String> shown = new HashSet<>();
+        rows.forEach(row -> shown.add(row.product() + "/" + row.service()));
+        List<Problem> unreached =
+            new ArrayList<>(ClusterReport.uses(settings, client, catalog, shown).judge(List.of()));
+        unreached.removeIf(problem -> !shown.contains(problem.about()));
+        lines(unreached).forEach(invocation::note);
+      }
+    }
+    return ExitStatus.DONE;
+  }
+
+  /** Returns a line for each problem, the worst first; those of several nodes in one. */
+  public static List<String> lines(List<Problem> problems) {
+    ProblemList list = new ProblemList(Clock.systemUTC());
+    list.others("users", () -> problems);
+    return list.look("").stream()
+        .map(
+            one ->
+                "%s: %s: %s"
+                    .formatted(one.severity().word(), Names.of(one.nodes()), one.on(List.of())))
+        .toList();
+  }
+
+  /** Returns a line for each service of these rows that has instances out of use. */
+  static List<String> counts(List<Row> rows, Catalog catalog) {
+    Map<String, Integer> held = new HashMap<>();
+    for (Row row : rows) {
+      held.merge(
+          row.product() + "/" + row.service(), row.status().equals(HELD) ? 1 : 0, Integer::sum);
+    }
+    List<String> lines = new ArrayList<>();
+    RotationCount.of(catalog)
+        .forEach(
+            (name, count) -> {
+              Integer kept = held.get(name);
+              if (kept != null && count.used() < count.all()) {
+                lines.add(name + ": " + count + (kept == 0 ? "" : ", and " + kept + " held"));
+              }
+            });
+    return lines;
+  }
+
+  /** Returns one line for each product of the flags that the cluster does not have. */
+  private static List<String> unknownProducts(Settings settings, Catalog catalog) {
+    List<String> known = List.copyOf(catalog.products());
+    Set<String> named = new TreeSet<>(settings.get(SettingsTable.PRODUCTS).orElse(List.of()));
+    named.addAll(settings.value(SettingsTable.OBSERVE));
+    known.forEach(named::remove);
+    named.remove(ProductSubscription.ALL);
+    return named.stream()
+        .map(
+            product ->
+                "no node belongs to the product %s%s"
+                    .formatted(SafeText.escape(product), Nearest.hint(product, known)))
+        .toList();
+  }
+
+  /** Returns a hint at the product or service that was probably meant, or an empty text. */
+  private static String hint(String wanted, List<Row> rows) {
+    Set<String> names = new TreeSet<>();
+    for (Row row : rows) {
+      String name = row.product() + "/" + row.service();
+      if (wanted.equals(row.service())) {
+        return Nearest.ask(name);
+      }
+      names.add(row.product());
+      names.add(name);
+    }
+    return Nearest.hint(wanted, List.copyOf(names));
+  }
+
+  /** Asks the nodes of the services that are down why they are. */
+  private static DownReasons reasons(List<Row> rows, SerfClient client, Settings settings) {
+    Set<String> nodes = new HashSet<>();
+    for (Row row : rows) {
+      if (row.status().equals(DOWN)) {
+        nodes.add(row.instance().node());
+      }
+    }
+    return ClusterReport.reasons(settings, client, nodes);
+  }
+
+  /**
+   * Returns every service of every node in any state, and the held instances of forgotten nodes.
+   *
+   * @param oldest older losses are ignored: their hold time is over
+   */
+  static List<Row> rows(Catalog catalog, GuardState memory, Instant oldest) {
+    Map<String, Row> held = new HashMap<>();
+    for (GuardState.Loss loss : memory.losses()) {
+      if (loss.retained() && loss.at().isAfter(oldest)) {
+        Row row = new Row(loss.product(), loss.service(), loss.instance(), HELD);
+        held.put(row.key(), row);
+      }
+    }
+    List<Row> rows = new ArrayList<>();
+    for (Node node : catalog.nodes()) {
+      for (ServiceRegistration service : node.services()) {
+        boolean alive = node.status() == MemberStatus.ALIVE;
+        String status = alive && service.down() ? DOWN : node.status().word();
+        Row row = new Row(service.product(), service.service(), node.instance(service), status);
+        Row kept = held.remove(row.key());
+        rows.add(kept != null && !alive ? kept : row);
+      }
+    }
+    rows.addAll(held.values());
+    rows.sort(Row.ORDER);
+    return rows;
+  }
+
+  /**
+   * Returns the rows; those that are down have a reason, a column that others do without.
+   *
+   * @param withLabels whether to add the tags and metadata that applications have registered
+   */
+  static Rows table(List<Row> rows, Catalog catalog, DownReasons reasons, boolean withLabels) {
+    String[] names = {
+      "product", "service", "node", "addr", "port", "status", "reason", "labels", "meta"
+    };
+    boolean isAnyDown = rows.stream().anyMatch(row -> row.status().equals(DOWN));
+    int columns = withLabels ? names.length : isAnyDown ? names.length - 2 : names.length - 3;
+    Rows table = new Rows(Arrays.copyOf(names, columns));
+    for (Row row : rows) {
+      Instance instance = row.instance();
+      Integer port = instance.port() == 0 ? null : instance.port();
+      String addr = Addresses.text(instance.addr());
+      String reason =
+          row.status().equals(DOWN)
+              ? reasons
+                      .of(row.product(), row.service(), instance)
+                      .orElse(
+                          "no answer from "
+                              + instance.node()
+                              + "; see \"serf-handler checks\" there")
+                  + (RotationCount.staysInUse(instance.source(), catalog) ? WhyInstance.STAYS : "")
+              : null;
+      JsonObject labels = instance.source().metadata().content();
+      @Nullable Object[] cells = {
+        row.product(),
+        row.service(),
+        instance.node(),
+        addr,
+        port,
+        row.status(),
+        reason,
+        labels.member("tags").orElse(null),
+        labels.member("meta").orElse(null)
+      };
+      table.add(Arrays.copyOf(cells, columns));
+    }
+    return table;
+  }
+
+  public static Command nodes() {
+    return new Command("nodes", "prints the nodes of the cluster", CatalogCommands::nodes)
+        .options(Rows.FORMAT)
+        .settings("rpc conf_dir");
+  }
+
+  private static int nodes(Invocation invocation) {
+    try (SerfClient client = Wiring.client(invocation.settings())) {
+      Catalog members = Wiring.records(invocation.settings()).apply(Catalog.of(client.members()));
+      nodes(members, invocation.value(Rows.FORMAT)).print(invocation);
+    }
+    return ExitStatus.DONE;
+  }
+
+  /** Returns the nodes; services and problems are only counted for a table. */
+  static Rows nodes(Catalog catalog, boolean isJson) {
+    Rows rows =
+        new Rows("name", "addr", "status", "roles", "products", "services", DOWN, "problems");
+    for (Node node : catalog.nodes()) {
+      InetAddress addr = node.addr();
+      Rows problems = new Rows("tag", "value", "reason");
+      node.problems().forEach(one -> problems.add(one.tag(), one.value(), one.reason()));
+      List<String> services = node.services().stream().map(Object::toString).toList();
+      List<String> down = node.down().stream().map(Object::toString).toList();
+      rows.add(
+          node.name(),
+          addr == null ? "" : Addresses.text(addr),
+          node.status().word(),
+          isJson ? JsonArray.ofTexts(node.roles()) : String.join(":", node.roles()),
+          isJson ? JsonArray.ofTexts(node.products()) : String.join(":", node.products()),
+          isJson ? JsonArray.ofTexts(services) : services.size(),
+          isJson ? JsonArray.ofTexts(down) : down.size(),
+          isJson ? problems.json() : node.problems().size());
+    }
+    return rows;
+  }
+}

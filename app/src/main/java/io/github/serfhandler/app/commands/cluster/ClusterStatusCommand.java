@@ -1,0 +1,262 @@
+package io.github.serfhandler.app.commands.cluster;
+
+import io.github.serfhandler.app.cli.Command;
+import io.github.serfhandler.app.cli.Command.WrongSettings;
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.cli.StandardStreams;
+import io.github.serfhandler.app.cli.StopSignal;
+import io.github.serfhandler.app.doctor.StartingAgent;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.app.wiring.ClusterReport;
+import io.github.serfhandler.app.wiring.RunningAgent;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.client.SerfAuthException;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.cluster.reachability.ConsumerReports;
+import io.github.serfhandler.discovery.ChangeLogger;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.util.Names;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** {@code status}: whether all is well in the cluster, or what is wrong. Confined to one thread. */
+public final class ClusterStatusCommand {
+  private static final Setting<Boolean> WATCH =
+      Setting.ofSwitch("--watch", "go on, and print the result again when it changes");
+
+  private static final Setting<Boolean> WAIT =
+      Setting.ofSwitch("--wait", "wait until all has been well for 5 s, as after a restart");
+
+  private static final Setting<Duration> TIMEOUT =
+      Setting.option("--timeout", ValueTypes.duration("1s", "1h"), "1m", "longest time for --wait");
+
+  private static final Duration PAUSE = Duration.ofSeconds(5);
+
+  private static final Duration NEXT_LOOK = Duration.ofSeconds(1);
+  private static final int WIDTH = 80;
+
+  /** Before what follows the severity. */
+  private static final String INDENT = " ".repeat(10);
+
+  /** A command at the end of a remedy, which stays in one piece. */
+  private static final Pattern COMMAND =
+      Pattern.compile("(?:^|: )((?:serf-handler|serf|systemctl) .*)$");
+
+  /** Serf alone does not say whether all is well. */
+  private static final Problem NO_HANDLER =
+      Problem.warning(Kind.NODE, "serf-handler runs on none of the nodes")
+          .because("nobody checks the services, or updates files and configuration")
+          .fix("start it on each node: systemctl enable --now serf-handler");
+
+  private final Invocation invocation;
+  private final RunningAgent agent;
+  private final boolean isJson;
+  private final boolean isColoured = StandardStreams.outWantsColour(System.getenv());
+
+  private ClusterStatusCommand(Invocation invocation) {
+    this.invocation = invocation;
+    this.agent = new RunningAgent(invocation.settings());
+    this.isJson = invocation.value(Rows.FORMAT);
+  }
+
+  public static Command command() {
+    return new Command(
+            "status",
+            "prints whether all is well in the cluster, or what is wrong",
+            invocation -> new ClusterStatusCommand(invocation).run())
+        .options(WATCH, WAIT, TIMEOUT, Rows.FORMAT)
+        .settings("rpc conf_dir")
+        .ifSettingsAreWrong(WrongSettings.REPORT);
+  }
+
+  private int run() throws InterruptedException {
+    StartingAgent.await(invocation.settings(), agent);
+    boolean isWaiting = invocation.value(WAIT) && !invocation.value(WATCH);
+    @Nullable ClusterReport awaited = isWaiting ? awaitWell() : null;
+    // After the wait: during an update it starts only then.
+    if (!agent.isRunning()) {
+      invocation.note(agent.absence());
+    }
+    if (!invocation.value(WATCH)) {
+      ClusterReport report = awaited == null ? read(Optional.empty()) : awaited;
+      print(report);
+      return report.isWell() ? ExitStatus.DONE : ExitStatus.FAILED;
+    }
+    StopSignal stop = StopSignal.install();
+    @Nullable List<Object> printed = null;
+    ProblemDebouncer sightings = new ProblemDebouncer();
+    do {
+      ClusterReport report = read(Optional.empty());
+      List<Problem> problems = sightings.lasting(report.problems());
+      List<Object> shown = new ArrayList<>(problems.stream().map(one -> one.found(0)).toList());
+      shown.addAll(isJson ? List.of() : report.rollouts());
+      if (!shown.equals(printed)) {
+        printed = shown;
+        print(report.with(problems));
+        invocation.out().flush();
+      }
+    } while (!stop.await(PAUSE));
+    return ExitStatus.DONE;
+  }
+
+  /** Returns the last report, when all has been well for a while, or the time is over. */
+  private ClusterReport awaitWell() throws InterruptedException {
+    StopSignal stop = StopSignal.install();
+    long begin = System.nanoTime();
+    HealthyWait wait = new HealthyWait(begin);
+    while (true) {
+      ClusterReport report = read(wait.proof(System.nanoTime()));
+      long now = System.nanoTime();
+      if (wait.isOver(report, now)
+          || now - begin >= invocation.value(TIMEOUT).toNanos()
+          || stop.await(NEXT_LOOK)) {
+        return HealthyWait.result(report);
+      }
+    }
+  }
+
+  private ClusterReport read(Optional<Duration> proof) {
+    try {
+      ClusterReport report =
+          ClusterReport.read(invocation.settings(), agent, agent.isRunning(), proof);
+      List<Problem> problems = new ArrayList<>(wrongSettings(report.problems()));
+      problems.addAll(report.problems());
+      if (report.handlers() == 0) {
+        problems.add(NO_HANDLER);
+      }
+      return report.with(problems);
+    } catch (SerfException e) {
+      boolean isOneLine = !isJson && !invocation.value(WATCH) && !invocation.value(WAIT);
+      if (isOneLine) {
+        invocation.settings().problems().forEach(invocation::warn);
+        if (e instanceof SerfAuthException) {
+          throw e; // The program adds where to put the key.
+        }
+        throw new FailedException(reason(e), e); // One line on standard error.
+      }
+      List<Problem> problems = new ArrayList<>(wrongSettings(List.of()));
+      problems.add(
+          Problem.critical(Kind.AGENT, "the Serf agent does not answer").because(reason(e)));
+      return new ClusterReport(problems, 0, 0, 0, List.of(), ConsumerReports.NONE);
+    }
+  }
+
+  /** Returns what is wrong in the settings file, unless the resident agent has said it. */
+  private List<Problem> wrongSettings(List<Problem> known) {
+    List<String> wrong = invocation.settings().problems();
+    return wrong.isEmpty() || known.stream().anyMatch(one -> one.reason().contains(wrong.get(0)))
+        ? List.of()
+        : List.of(
+            Problem.critical(Kind.MACHINE, "serf-handler does not start here with these settings")
+                .because(String.join("; ", wrong))
+                .fix("correct them, then run: systemctl reload-or-restart serf-handler"));
+  }
+
+  /** Returns what the agent of serf-handler knows, which may have seen more before. */
+  private String reason(SerfException e) {
+    String seen = String.valueOf(e.getMessage());
+    return agent.status(
+        ChangeLogger.STATUS_FILE,
+        seen,
+        status ->
+            agent.isRunning() && status.required("state").asText().equals("agent-away")
+                ? status.required("lastError").asText()
+                : seen);
+  }
+
+  private void print(ClusterReport report) {
+    if (isJson) {
+      JsonArray problems = JsonArray.of(report.problems().stream().map(Problem::json).toList());
+      invocation.printData(invocation.value(WATCH) ? problems.compact() : problems.indented());
+      return;
+    }
+    if (report.isWell()) {
+      invocation.printData(
+          "%s: %s, %s; serf-handler runs on %s"
+              .formatted(
+                  coloured("all is well", "32"),
+                  count(report.nodes(), "node"),
+                  count(report.services(), "service"),
+                  count(report.handlers(), "node")));
+    }
+    report.problems().forEach(this::print);
+    report.rollouts().forEach(rollout -> invocation.print(rollout.toString()));
+  }
+
+  private static String count(int number, String thing) {
+    return number + " " + thing + (number == 1 ? "" : "s");
+  }
+
+  private String coloured(String text, String code) {
+    return isColoured ? "\u001b[" + code + "m" + text + "\u001b[0m" : text;
+  }
+
+  private static String colour(Severity severity) {
+    return switch (severity) {
+      case CRITICAL -> "31";
+      case WARNING -> "33";
+      case NOTE -> "36";
+    };
+  }
+
+  /** Prints where and what, since when and why, and what to do. */
+  private void print(Problem problem) {
+    String word = problem.severity().word();
+    String where = problem.nodes().isEmpty() ? "" : Names.of(problem.nodes()) + ": ";
+    String since = problem.since() == 0 ? "" : " (for " + time(problem.since()) + ")";
+    List<String> lines = wrap(where + problem.text() + since);
+    invocation.printData(
+        coloured(word, colour(problem.severity()))
+            + INDENT.substring(word.length())
+            + lines.get(0));
+    lines.subList(1, lines.size()).forEach(line -> invocation.print(INDENT + line));
+    wrap(problem.reason()).forEach(line -> invocation.print(INDENT + line));
+    Matcher command = COMMAND.matcher(problem.remedy());
+    if (problem.remedy().length() > WIDTH - INDENT.length() && command.find()) {
+      wrap(problem.remedy().substring(0, command.start(1)).strip())
+          .forEach(line -> invocation.print(INDENT + line));
+      invocation.print(INDENT + command.group(1));
+    } else {
+      wrap(problem.remedy()).forEach(line -> invocation.print(INDENT + line));
+    }
+  }
+
+  /** Returns the time since then in the largest unit that has two of them. */
+  private static String time(long since) {
+    long seconds = Math.max(0, (System.currentTimeMillis() - since) / 1000);
+    return seconds < 120
+        ? seconds + " s"
+        : seconds < 7200
+            ? seconds / 60 + " min"
+            : seconds < 172_800 ? seconds / 3600 + " h" : seconds / 86_400 + " days";
+  }
+
+  /** Returns the lines of a text beside the severity; none for an empty one. */
+  private static List<String> wrap(String text) {
+    List<String> lines = new ArrayList<>();
+    StringBuilder line = new StringBuilder();
+    for (String word : SafeText.escape(text).split(" ", -1)) {
+      if (line.length() > 0 && line.length() + word.length() >= WIDTH - INDENT.length()) {
+        lines.add(line.toString());
+        line.setLength(0);
+      }
+      line.append(line.length() == 0 ? "" : " ").append(word);
+    }
+    if (line.length() > 0) {
+      lines.add(line.toString());
+    }
+    return lines;
+  }
+}

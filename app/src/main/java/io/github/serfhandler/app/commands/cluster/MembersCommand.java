@@ -1,0 +1,129 @@
+package io.github.serfhandler.app.commands.cluster;
+
+import io.github.serfhandler.app.cli.Command;
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.settings.FileSetting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.wiring.SnapshotWarnings;
+import io.github.serfhandler.app.wiring.Wiring;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfInterruptedException;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.discovery.Discovery;
+import io.github.serfhandler.discovery.NodeDistances;
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.managed.ManagedFiles;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.function.Consumer;
+
+/** {@code members}: one full pass, from the members to the files. Uses no logger. Stateless. */
+public final class MembersCommand implements Command.Work {
+  private MembersCommand() {}
+
+  public static Command command() {
+    return new Command("members", "updates the files once", new MembersCommand())
+        .settings("rpc conf_dir products observe files hosts guard");
+  }
+
+  @Override
+  public int run(Invocation invocation) {
+    return run(invocation, invocation.settings());
+  }
+
+  /**
+   * Updates the files and prints {@code updated} or {@code unchanged}.
+   *
+   * @throws FailedException if a file could not be written; the others are written
+   */
+  public static int run(Invocation invocation, Settings settings) {
+    PassResult result =
+        pass(settings, invocation.configStore(), "", invocation::warn, invocation::warn);
+    List<String> failures = new ArrayList<>(result.failures());
+    failures.addAll(result.withoutInput());
+    if (!failures.isEmpty()) {
+      throw new FailedException(String.join("; ", failures));
+    }
+    invocation.print(result.updated().isEmpty() ? "unchanged" : "updated");
+    return ExitStatus.DONE;
+  }
+
+  /**
+   * Updates the files. Warns of bad tags only when a file has changed, since cron would mail the
+   * warnings each minute otherwise.
+   *
+   * @param agentName the local agent; empty to ask it for its name
+   * @param reloads receives the reloads that have failed, which the next pass repeats
+   * @throws io.github.serfhandler.client.SerfException if the agent does not answer
+   */
+  public static PassResult pass(
+      Settings settings,
+      ConfigStore configuration,
+      String agentName,
+      Consumer<String> warnings,
+      Consumer<String> reloads) {
+    List<FileSpec> files = FileSetting.specs(settings);
+    FileStore store = Wiring.store(warnings);
+    boolean hasOthers = !settings.value(SettingsTable.FILES_RENDER).isEmpty();
+    // Beside the asking: with many members the guard's memory takes as long to read as they do.
+    FutureTask<Discovery> task =
+        new FutureTask<>(() -> Wiring.discovery(settings, files, store, configuration, warnings));
+    Thread reader = new Thread(task, "guard-memory");
+    reader.setDaemon(true);
+    reader.start();
+    PassResult result;
+    try (SerfClient client = Wiring.client(settings)) {
+      String name = agentName.isEmpty() ? client.stats().agentName() : agentName;
+      List<Member> members = client.members();
+      Discovery discovery = task.get();
+      if (hasOthers) {
+        discovery.measure(NodeDistances.once(client::coordinate));
+      }
+      result = discovery.pass(name, members);
+      if (hasOthers) {
+        result = withOthers(result, files, store, settings, reloads);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new SerfInterruptedException("interrupted while updating the files", true, e);
+    } catch (ExecutionException e) {
+      // Problems with the guard's file are warnings, so this is a bug.
+      throw new IllegalStateException("discovery could not be made", e.getCause());
+    }
+    if (!result.updated().isEmpty()) {
+      PassResult.messages(result.snapshot().catalog().problems()).forEach(warnings);
+      new SnapshotWarnings(settings, files).apply(result.snapshot()).forEach(warnings);
+      if (result.view().products().isEmpty()) {
+        warnings.accept(PassResult.NO_PRODUCTS);
+      }
+    }
+    result.retainedMessage().ifPresent(warnings);
+    return result;
+  }
+
+  /** Updates the files that have a check or a reload, too. */
+  private static PassResult withOthers(
+      PassResult result,
+      List<FileSpec> files,
+      FileStore store,
+      Settings settings,
+      Consumer<String> reloads)
+      throws InterruptedException {
+    ManagedFiles.Result others =
+        ManagedFiles.updateOnce(
+            files.stream().filter(file -> !file.isPlain()).toList(),
+            store,
+            settings.value(SettingsTable.CONF_DIR),
+            result.snapshot());
+    others.warnings().forEach(reloads);
+    return result.with(others.updated(), others.failures());
+  }
+}

@@ -1,0 +1,538 @@
+package io.github.serfhandler.app.commands.config;
+
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.text.ShellWord;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.UnprocessedContent;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonBool;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonNull;
+import io.github.serfhandler.json.JsonNumber;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonText;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.WrittenText;
+import io.github.serfhandler.util.advice.Nearest;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A change of one member of a configuration, as people type it for {@code config set}. Immutable.
+ *
+ * <table>
+ * <caption>What can be typed</caption>
+ * <tr><td>{@code port=5433}<td>a value of the type that the member has, see {@link #typed}
+ * <tr><td>{@code port:=null}<td>any JSON, also of another type
+ * <tr><td>{@code password@FILE}<td>the text of a file, which no list of processes shows
+ * <tr><td>{@code hosts+=db3}<td>one more element of an array
+ * <tr><td>{@code pool.max=10}, {@code hosts.0=db1}<td>a member of a member, an element
+ * <tr><td>{@code "a.b"=1}<td>quotes around a new name that has dots
+ * </table>
+ *
+ * <p>A value is never a reference to a file, so that a script can pass on what others have typed.
+ * Only members are created, not the objects around them: a misspelt name would make a new one.
+ */
+final class FieldEdit {
+  private static final Pattern SECRET =
+      Pattern.compile("(?i).*(pass|pw|secret|token|credential|private).*|(?i).*key");
+
+  private static final int MAX_SHOWN = 60;
+
+  private enum Operation {
+    SET,
+    ADD,
+    REMOVE
+  }
+
+  /** The argument before its value. */
+  private final String typed;
+
+  private final List<String> names;
+  private final Operation operation;
+  private final String text;
+
+  /** The value if it does not depend on the member; null for {@link #text}. */
+  private final @Nullable JsonValue json;
+
+  private final boolean isFromFile;
+
+  private FieldEdit(
+      String typed,
+      List<String> names,
+      Operation operation,
+      String text,
+      @Nullable JsonValue json,
+      boolean isFromFile) {
+    this.typed = typed;
+    this.names = names;
+    this.operation = operation;
+    this.text = text;
+    this.json = json;
+    this.isFromFile = isFromFile;
+  }
+
+  /**
+   * What a change has done. Immutable.
+   *
+   * @param content the content with it
+   * @param before the member before it; empty if there was none
+   * @param after the member now; empty if it is removed
+   * @param line both for the user, without secrets
+   */
+  record Result(
+      JsonObject content, Optional<JsonValue> before, Optional<JsonValue> after, String line) {}
+
+  /** Parses the name of a member to remove. */
+  static FieldEdit ofRemoval(String name) {
+    return new FieldEdit(name, names(name, name), Operation.REMOVE, "", null, false);
+  }
+
+  /**
+   * Parses an argument.
+   *
+   * @param files reads a file that it names
+   */
+  static FieldEdit parse(String argument, Function<String, byte[]> files) {
+    if (argument.indexOf('\ufffd') >= 0) {
+      throw new UsageException(
+          "%s has characters that this locale does not have; run it with LC_ALL=C.UTF-8, or write them as \\u00fc in NAME:=JSON"
+              .formatted(SafeText.quote(argument, MAX_SHOWN)));
+    }
+    int end = indexOf('=', argument);
+    boolean isFromFile = end < 0;
+    if (isFromFile) {
+      end = indexOf('@', argument);
+    }
+    if (end < 0) {
+      throw new UsageException(
+          "%s has no value; write NAME=VALUE, as port=5433"
+              .formatted(SafeText.quote(argument, MAX_SHOWN)));
+    }
+    String value = argument.substring(end + 1);
+    char sign = end == 0 ? ' ' : argument.charAt(end - 1);
+    String name = argument.substring(0, sign == ':' || sign == '+' ? end - 1 : end);
+    byte[] bytes = isFromFile ? files.apply(value) : new byte[0];
+    JsonValue json = null;
+    if (sign == ':') {
+      try {
+        json = isFromFile ? JsonValue.parseWritten(bytes) : JsonValue.parse(value);
+      } catch (JsonException e) {
+        throw new UsageException(
+            "%s: not JSON: %s; write quotes around the whole argument, as 'hosts:=[\"db1\"]'"
+                .formatted(SafeText.escape(name), e.getMessage()));
+      }
+    } else if (isFromFile) {
+      value = text(value, bytes);
+    }
+    try {
+      JsonValue unused = UnprocessedContent.reject(json == null ? new JsonText(value) : json);
+    } catch (RejectedException e) {
+      throw new FailedException(SafeText.escape(name) + ": " + e.reason(), e);
+    }
+    return new FieldEdit(
+        name,
+        names(name, argument),
+        sign == '+' ? Operation.ADD : Operation.SET,
+        value,
+        json,
+        isFromFile);
+  }
+
+  /** Returns the text of a file, without the line end of a single line. */
+  private static String text(String file, byte[] bytes) {
+    try {
+      String text = WrittenText.decode(bytes);
+      return text.lines().count() > 1 ? text : text.lines().findFirst().orElse("");
+    } catch (WrittenText.EncodingException e) {
+      throw new FailedException(
+          "%s: line %d: %s".formatted(SafeText.escape(file), e.line(), e.reason()), e);
+    }
+  }
+
+  /** Returns the index of a character that is not in quotes; -1 if there is none. */
+  private static int indexOf(char wanted, String argument) {
+    for (int i = 0; i < argument.length(); i++) {
+      if (argument.charAt(i) == wanted) {
+        return i;
+      }
+      if (isQuote(argument, i)) {
+        i = endOfQuotes(argument, i);
+      }
+    }
+    return -1;
+  }
+
+  /** Quotes can only be around a whole name. */
+  private static boolean isQuote(String text, int index) {
+    return text.charAt(index) == '"' && (index == 0 || text.charAt(index - 1) == '.');
+  }
+
+  /** Returns the index of the closing quote. */
+  private static int endOfQuotes(String text, int start) {
+    for (int i = start + 1; i < text.length(); i++) {
+      if (text.charAt(i) == '"') {
+        return i;
+      }
+      i += text.charAt(i) == '\\' ? 1 : 0;
+    }
+    throw new UsageException(
+        SafeText.quote(text, MAX_SHOWN) + " has a quote that is not closed before the value");
+  }
+
+  /** Splits {@code pool.max}, {@code "a.b".c} and, as in jq, {@code .hosts[0]}. */
+  private static List<String> names(String typed, String argument) {
+    List<String> names = new ArrayList<>();
+    String rest = typed.startsWith(".") ? typed.substring(1) : typed;
+    while (true) {
+      int end;
+      if (rest.startsWith("\"")) {
+        end = endOfQuotes(rest, 0) + 1;
+        names.add(unquoted(rest.substring(0, end), argument));
+      } else {
+        end = rest.replaceAll("(\\.|\\[\\d+\\]).*", "").length();
+        names.add(rest.substring(0, end));
+        if (end == 0) {
+          throw new UsageException(
+              "%s has an empty name; write NAME=VALUE, as port=5433"
+                  .formatted(SafeText.quote(argument, MAX_SHOWN)));
+        }
+      }
+      rest = rest.substring(end);
+      if (rest.startsWith("[")) {
+        rest = "." + rest.substring(1).replaceFirst("\\]", "");
+      }
+      if (rest.isEmpty()) {
+        return List.copyOf(names);
+      }
+      if (!rest.startsWith(".")) {
+        throw new UsageException(
+            SafeText.quote(argument, MAX_SHOWN) + ": a dot is missing after the quotes");
+      }
+      rest = rest.substring(1);
+    }
+  }
+
+  private static String unquoted(String quoted, String argument) {
+    try {
+      return JsonValue.parse(quoted).asText();
+    } catch (JsonException e) {
+      throw new UsageException(SafeText.quote(argument, MAX_SHOWN) + ": " + e.getMessage());
+    }
+  }
+
+  /** Returns what somebody has to type again, without a value that may be secret. */
+  String argument() {
+    String sign = operation == Operation.ADD ? "+=" : json == null ? "=" : ":=";
+    return operation == Operation.REMOVE
+        ? "--remove=" + typed
+        : typed + sign + (isFromFile || isSecret() ? "..." : json == null ? text : json.compact());
+  }
+
+  private boolean isSecret() {
+    return isFromFile || SECRET.matcher(names.get(names.size() - 1)).matches();
+  }
+
+  /** Makes the change. */
+  Result applyTo(JsonObject content) {
+    List<String> path = new ArrayList<>(find(content, names));
+    JsonValue before = path.isEmpty() ? null : get(content, path);
+    JsonValue after = null;
+    if (operation == Operation.ADD) {
+      if (!(before instanceof JsonArray array)) {
+        throw new FailedException(
+            "cannot add to %s: it is %s, not an array; write '%s:=[...]' for a new one"
+                .formatted(shown(), before == null ? "missing" : before.kind(), typed));
+      }
+      path.add(Integer.toString(array.size()));
+      after = typed(array.size() == 0 ? null : array.elements().get(array.size() - 1));
+      before = null;
+    } else if (operation == Operation.SET) {
+      after = typed(before);
+      if (before == null) {
+        path = newPath(content);
+      }
+    } else if (before == null) {
+      return new Result(
+          content, Optional.empty(), Optional.empty(), shown() + ": was missing" + near(content));
+    }
+    try {
+      JsonObject changed = replace(content, path, after).asObject();
+      return new Result(
+          changed,
+          Optional.ofNullable(before),
+          Optional.ofNullable(after),
+          line(content, path, before, after));
+    } catch (IllegalArgumentException e) {
+      throw new FailedException("cannot set " + shown() + ": " + e.getMessage(), e);
+    }
+  }
+
+  private String shown() {
+    return SafeText.escape(typed);
+  }
+
+  private String line(
+      JsonObject content,
+      List<String> path,
+      @Nullable JsonValue before,
+      @Nullable JsonValue after) {
+    String name = SafeText.escape(String.join(".", path));
+    if (after == null) {
+      return name + ": removed";
+    }
+    if (after.equals(before)) {
+      return name + ": has this value already";
+    }
+    boolean isShown = !isSecret() && !isLarge(before) && !isLarge(after);
+    String value = isShown ? SafeText.shorten(after.compact(), MAX_SHOWN) : "";
+    if (before == null) {
+      return name
+          + ": "
+          + (isShown ? value + " (new" : "new")
+          + near(content)
+          + (isShown ? truthHint(after) + ")" : "");
+    }
+    return name
+        + ": "
+        + (isShown ? SafeText.shorten(before.compact(), MAX_SHOWN) + " -> " + value : "changed");
+  }
+
+  /** What can have secrets with any names in it. */
+  private static boolean isLarge(@Nullable JsonValue value) {
+    return value instanceof JsonObject || value instanceof JsonArray;
+  }
+
+  /** Returns the name that was probably meant, unless both are numbered, as db1 and db2. */
+  private String near(JsonObject content) {
+    List<String> parent = names.subList(0, names.size() - 1);
+    List<String> path = find(content, parent);
+    JsonValue around = parent.isEmpty() ? content : path.isEmpty() ? null : get(content, path);
+    if (!(around instanceof JsonObject object) || operation == Operation.ADD) {
+      return "";
+    }
+    String name = names.get(names.size() - 1);
+    List<String> others =
+        object.members().keySet().stream()
+            .filter(other -> !letters(other).equals(letters(name)))
+            .toList();
+    return SafeText.escape(Nearest.hint(name, others));
+  }
+
+  private static String letters(String name) {
+    return name.replaceAll("\\d", "");
+  }
+
+  /**
+   * Returns the value for a member. A text stays a text, so that {@code 07}, {@code 1.10} and
+   * {@code true} are what was typed. Another type stays, too, or this fails. The value of a new
+   * member is read as in YAML files: what JSON writes as a number, true, false or null is that, and
+   * all else is text. The same change once more changes nothing.
+   */
+  private JsonValue typed(@Nullable JsonValue present) {
+    if (json != null) {
+      return json;
+    }
+    if (present == null || present instanceof JsonNull) {
+      boolean isText = isFromFile || WrittenText.isHash(text) || !text.equals(text.strip());
+      return isText ? new JsonText(text) : parsed();
+    }
+    boolean isText = present instanceof JsonText && (isFromFile || !text.startsWith("\""));
+    JsonValue value = isText ? new JsonText(text) : parsed();
+    if (!value.kind().equals(present.kind())) {
+      throw new FailedException(
+          operation == Operation.ADD
+              ? "cannot add to %s: its last element is %s, and the new one is not; write all of them as JSON: '%s:=[...]'"
+                  .formatted(shown(), present.kind(), shown())
+              : "cannot set %s: it is %s, and the new value is not; %s"
+                  .formatted(shown(), present.kind(), remedy(present, value)));
+    }
+    return value;
+  }
+
+  /** Returns what to type instead of a value that has another type than the member. */
+  private String remedy(JsonValue present, JsonValue value) {
+    if (present instanceof JsonObject) {
+      return "to change one of its members, write " + shown() + ".NAME=VALUE";
+    }
+    if (present instanceof JsonArray array && !(value instanceof JsonNull)) {
+      return "to add an element, write %s+=VALUE; to replace all, write %s"
+          .formatted(shown(), shownJson(list(array, value)));
+    }
+    Optional<JsonValue> truth = truth(text);
+    return present instanceof JsonBool && truth.isPresent()
+        ? "write " + shown() + "=" + (isSecret() ? "true or false" : truth.get().compact())
+        : "to change the type, write " + shownJson(value);
+  }
+
+  /** Returns an argument with JSON, in quotes for a shell; without the JSON if it is long. */
+  private String shownJson(JsonValue value) {
+    String written = value.compact();
+    boolean isShown = !isSecret() && written.length() <= MAX_SHOWN;
+    return ShellWord.of(shown() + ":=" + (isShown ? written : "..."));
+  }
+
+  /** Returns the array that somebody means with {@code db1,db2}. */
+  private static JsonArray list(JsonArray present, JsonValue value) {
+    boolean hasTexts = present.size() > 0 && present.elements().get(0) instanceof JsonText;
+    if (value instanceof JsonObject || !(hasTexts || value instanceof JsonText)) {
+      return JsonArray.of(List.of(value));
+    }
+    String words = value instanceof JsonText ? value.asText() : value.compact();
+    List<JsonValue> elements = new ArrayList<>();
+    for (String word : words.split(",", -1)) {
+      String element = word.strip();
+      if (!element.isEmpty()) {
+        boolean isNumber = !hasTexts && JsonNumber.isNumber(element);
+        elements.add(isNumber ? JsonNumber.of(element) : new JsonText(element));
+      }
+    }
+    return JsonArray.of(elements);
+  }
+
+  /** Returns true or false for a word that means it elsewhere; empty for all others. */
+  private static Optional<JsonValue> truth(String word) {
+    return switch (word.strip().toLowerCase(Locale.ROOT)) {
+      case "true", "yes", "on", "1" -> Optional.of(JsonBool.TRUE);
+      case "false", "no", "off", "0" -> Optional.of(JsonBool.FALSE);
+      default -> Optional.empty();
+    };
+  }
+
+  /** Returns a hint if a new member is a text that other programs take for true or false. */
+  private String truthHint(JsonValue after) {
+    boolean isTyped = operation == Operation.SET && json == null && !isFromFile;
+    return isTyped && after.equals(new JsonText(text))
+        ? truth(text)
+            .map(truth -> "; a text: for " + truth.compact() + ", write " + shownJson(truth))
+            .orElse("")
+        : "";
+  }
+
+  /** Returns the JSON that was typed, or else its text. */
+  private JsonValue parsed() {
+    try {
+      return JsonValue.parse(text);
+    } catch (JsonException e) {
+      if (text.isEmpty() || "[{\"".indexOf(text.charAt(0)) < 0) {
+        return new JsonText(text);
+      }
+      throw new FailedException(
+          "cannot set %s: the value begins as JSON, but is none (%s); write quotes around the whole argument, as 'hosts=[\"db1\"]', or for a text '%s:=\"...\"'"
+              .formatted(shown(), e.getMessage(), shown()),
+          e);
+    }
+  }
+
+  /**
+   * Returns the path of a member that does not exist yet, in an object or at the end of an array.
+   */
+  private List<String> newPath(JsonObject content) {
+    List<String> parent = names.subList(0, names.size() - 1);
+    String name = names.get(names.size() - 1);
+    if (parent.isEmpty()) {
+      return names;
+    }
+    List<String> path = new ArrayList<>(find(content, parent));
+    JsonValue around = path.isEmpty() ? null : get(content, path);
+    if (around instanceof JsonObject
+        || (around instanceof JsonArray array && name.equals(Integer.toString(array.size())))) {
+      path.add(name);
+      return path;
+    }
+    String joined = SafeText.escape(String.join(".", parent));
+    if (around instanceof JsonArray array) {
+      throw new FailedException(
+          "cannot set %s: %s has %d elements, the first one is %s.0; to add one, write %s+=VALUE"
+              .formatted(shown(), joined, array.size(), joined, joined));
+    }
+    if (around != null) {
+      throw new FailedException(
+          "cannot set %s: %s is %s, not an object".formatted(shown(), joined, around.kind()));
+    }
+    String hint = Nearest.hint(parent.get(0), List.copyOf(content.members().keySet()));
+    throw new FailedException(
+        "cannot set %s: there is no object %s%s To create it, write '%s:={\"%s\": ...}'; for one name with a dot, '\"%s\"=...'"
+            .formatted(
+                shown(),
+                joined,
+                hint.isEmpty() ? "." : SafeText.escape(hint),
+                joined,
+                SafeText.escape(name),
+                SafeText.escape(String.join(".", names))));
+  }
+
+  /** Returns the path of a member whose names may contain dots; empty if it does not exist. */
+  private static List<String> find(JsonValue value, List<String> names) {
+    for (int count = names.size(); count > 0; count--) {
+      String name = String.join(".", names.subList(0, count));
+      JsonValue child = child(value, name);
+      if (child != null) {
+        List<String> path = new ArrayList<>(List.of(name));
+        path.addAll(find(child, names.subList(count, names.size())));
+        if (path.size() > 1 || count == names.size()) {
+          return path;
+        }
+      }
+    }
+    return List.of();
+  }
+
+  private static @Nullable JsonValue child(JsonValue value, String name) {
+    if (value instanceof JsonObject object) {
+      return object.member(name).orElse(null);
+    }
+    if (value instanceof JsonArray array && name.matches("\\d{1,7}")) {
+      int index = Integer.parseInt(name);
+      return index < array.size() ? array.elements().get(index) : null;
+    }
+    return null;
+  }
+
+  private static JsonValue get(JsonValue value, List<String> path) {
+    JsonValue found = value;
+    for (String name : path) {
+      found = Objects.requireNonNull(child(found, name));
+    }
+    return found;
+  }
+
+  /** Returns a copy with another value at a path, or without it. */
+  private static JsonValue replace(JsonValue value, List<String> path, @Nullable JsonValue after) {
+    String name = path.get(0);
+    JsonValue next =
+        path.size() == 1
+            ? after
+            : replace(
+                Objects.requireNonNull(child(value, name)), path.subList(1, path.size()), after);
+    if (value instanceof JsonObject object) {
+      if (next == null) {
+        return object.without(name);
+      }
+      // Unlike with(), which sorts a new member in if the others are in the order of their names.
+      Map<String, JsonValue> members = new LinkedHashMap<>(object.written());
+      members.put(name, next);
+      return JsonObject.ofWritten(members);
+    }
+    List<JsonValue> elements = new ArrayList<>(value.asArray().elements());
+    int index = Integer.parseInt(name);
+    if (next == null) {
+      JsonValue unused = elements.remove(index);
+    } else if (index == elements.size()) {
+      elements.add(next);
+    } else {
+      JsonValue unused = elements.set(index, next);
+    }
+    return JsonArray.of(elements);
+  }
+}

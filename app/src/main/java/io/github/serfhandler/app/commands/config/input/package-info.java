@@ -1,0 +1,5 @@
+/** Reads the files that {@code config publish} accepts. */
+@NullMarked
+package io.github.serfhandler.app.commands.config.input;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,99 @@
+package io.github.serfhandler.app.commands.service;
+
+import io.github.serfhandler.app.cli.Command;
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.doctor.StartingAgent;
+import io.github.serfhandler.app.wiring.RunningAgent;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.registry.ServiceMonitor;
+import java.util.Optional;
+
+/** The command that prints the services of this node and whether they work. Stateless. */
+public final class ChecksCommand {
+  /** The longest reason in a table, in characters. */
+  private static final int MAX_REASON = 100;
+
+  private ChecksCommand() {}
+
+  public static Command command() {
+    return new Command(
+            "checks", "prints whether the services of this node work", ChecksCommand::run)
+        .options(Rows.FORMAT)
+        .settings("conf_dir");
+  }
+
+  private static int run(Invocation invocation) {
+    RunningAgent agent = new RunningAgent(invocation.settings());
+    StartingAgent.await(invocation.settings(), agent);
+    Rows rows = new Rows("service", "status", "since", "checks", "reason");
+    boolean isJson = invocation.value(Rows.FORMAT);
+    boolean isCurrent = agent.isRunning();
+    boolean hasWarning = false;
+    try {
+      Optional<JsonValue> status = agent.status(ServiceMonitor.STATUS_FILE);
+      if (status.isPresent()) {
+        for (JsonValue service : status.get().required("services").asArray()) {
+          add(rows, service, isCurrent, isJson);
+          hasWarning |= service.required("status").asText().equals("warning");
+        }
+        String problem = status.get().required("problem").asText();
+        if (!problem.isEmpty()) {
+          invocation.warn(problem);
+        }
+      }
+    } catch (StoreException e) {
+      throw new FailedException(String.valueOf(e.getMessage()));
+    } catch (JsonException e) {
+      throw new FailedException(
+          agent.file(ServiceMonitor.STATUS_FILE)
+              + " cannot be read: "
+              + e.getMessage()
+              + "; delete it");
+    }
+    rows.print(invocation);
+    if (isCurrent && hasWarning) {
+      // Many programs end with status 1 when a service is down, as grep does.
+      invocation.note(
+          "A warning leaves the instance in rotation. To take it out, add \"warning: fails\" to the"
+              + " check, or make the check critical (exit status 2 for a program).");
+    }
+    agent.silence().ifPresent(invocation::warn);
+    if (!isCurrent) {
+      invocation.warn(agent.absence());
+    } else if (rows.isEmpty()) {
+      invocation.note(
+          "this node checks no services; name them in its settings (services), or register them"
+              + " over the HTTP API");
+    }
+    return ExitStatus.DONE;
+  }
+
+  /** Adds a service; a table has the number of its checks and the start of a long reason. */
+  private static void add(Rows rows, JsonValue service, boolean isCurrent, boolean isJson) {
+    JsonArray checks = service.required("checks").asArray();
+    String status =
+        service.required("drained").asBoolean() ? "drained" : service.required("status").asText();
+    String reason = service.required("reason").asText();
+    for (JsonValue check : checks) {
+      String problem = check.required("problem").asText();
+      if (!problem.isEmpty()) {
+        reason = "check " + check.required("id").asText() + ": " + problem;
+      } else if (status.equals("pending") && check.required("status").asText().equals("critical")) {
+        reason = check.required("output").asText(); // Why it does not return from a drain.
+      }
+    }
+    rows.add(
+        service.required("service").asText(),
+        isCurrent ? status : "unknown",
+        service.required("since").asText(),
+        isJson ? checks : checks.size(),
+        isCurrent ? (isJson ? reason : SafeText.shorten(reason, MAX_REASON)) : "was " + status);
+  }
+}

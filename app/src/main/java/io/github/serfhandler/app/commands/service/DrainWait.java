@@ -1,0 +1,412 @@
+package io.github.serfhandler.app.commands.service;
+
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.commands.config.ProductNodes;
+import io.github.serfhandler.app.text.NodeReasons;
+import io.github.serfhandler.app.wiring.RunningAgent;
+import io.github.serfhandler.app.wiring.Wiring;
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.NaturalOrder;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.cluster.reachability.ConsumerReports;
+import io.github.serfhandler.cluster.reachability.ConsumerVerdict;
+import io.github.serfhandler.cluster.reachability.DependencyQuery;
+import io.github.serfhandler.service.DrainAckQuery;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.util.Connections;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+
+/**
+ * The option {@code --wait} of {@link DrainCommands}, which has the table of the exit status: asks
+ * the nodes until all have followed. Its time begins when it is created. Confined to one thread.
+ */
+public final class DrainWait {
+  private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
+  private static final Duration MAX_PAUSE = Duration.ofSeconds(1);
+
+  /** How long {@code undrain --wait} waits for Serf or {@code agent}: they may be starting. */
+  private static final Duration START = Duration.ofSeconds(5);
+
+  /**
+   * All instances of a service may be out of service only for a moment, while the tag of another
+   * one is on its way.
+   */
+  private static final Duration KEPT_LIMIT = Duration.ofSeconds(10);
+
+  /** What a query has space for. The other services of a node change with the same message. */
+  private static final int MAX_NAMES_LENGTH = 600;
+
+  private static final Pattern EVERY_PRODUCT = Pattern.compile("\\*");
+
+  private final Invocation invocation;
+  private final SerfClient client;
+  private final RunningAgent agent;
+  private final boolean inUse;
+  private final Duration timeout;
+
+  private final Instant start = Instant.now();
+  private final long begin = System.nanoTime();
+  private final Backoff pauses = new Backoff(FIRST_PAUSE, MAX_PAUSE);
+
+  /**
+   * The last answer of each node that was asked, as {@link DrainAckQuery} writes it. Silence takes
+   * nothing back. Empty for one that has never answered: it may run no serf-handler.
+   */
+  private final Map<String, String> answers = new HashMap<>();
+
+  /** The name of this node; empty before the first question. */
+  private String self = "";
+
+  /** The instances that the last question was about. */
+  private List<Instance> instances = List.of();
+
+  /** The products of the services that it waits for. */
+  private final Set<String> products = new HashSet<>();
+
+  /** The services that the last query left out because they are standbys. */
+  private final Set<String> standbys = new TreeSet<>();
+
+  DrainWait(
+      Invocation invocation,
+      SerfClient client,
+      RunningAgent agent,
+      boolean inUse,
+      Duration timeout) {
+    this.invocation = invocation;
+    this.client = client;
+    this.agent = agent;
+    this.inUse = inUse;
+    this.timeout = timeout;
+  }
+
+  boolean isOverdue() {
+    return hasPassed(timeout);
+  }
+
+  /** Returns whether Serf or {@code agent} would be there by now if they were starting. */
+  boolean isStartOverdue() {
+    return hasPassed(START);
+  }
+
+  private boolean hasPassed(Duration time) {
+    return System.nanoTime() - begin >= time.toNanos();
+  }
+
+  /** Waits until the next try, longer each time. */
+  void pause() throws InterruptedException {
+    TimeUnit.NANOSECONDS.sleep(pauses.next().toNanos());
+  }
+
+  /**
+   * Waits until no node uses the services.
+   *
+   * @param name what the message calls the services
+   * @param hasAgent whether {@code agent} runs on this node, so that it has to answer too
+   * @throws FailedException at the timeout; the message names the nodes
+   */
+  void awaitEndOfUse(String name, List<String> awaited, boolean hasAgent)
+      throws InterruptedException {
+    SortedMap<String, String> open = ask(awaited, hasAgent);
+    while (!open.isEmpty()) {
+      boolean isKept =
+          open.values().stream().allMatch(reason -> reason.endsWith(DrainAckQuery.KEPT));
+      if (isOverdue() || (isKept && hasPassed(KEPT_LIMIT))) {
+        warnOfFailedNodes(name);
+        throw new FailedException(
+            "some nodes still use %s: %s".formatted(name, NodeReasons.text(open)));
+      }
+      pause();
+      open = ask(awaited, hasAgent);
+    }
+    warnOfFailedNodes(name);
+  }
+
+  /** A node that Serf does not reach may go on, and then it does not hear of the drain. */
+  private void warnOfFailedNodes(String name) {
+    SortedSet<String> failed =
+        products.isEmpty()
+            ? new TreeSet<>()
+            : new ProductNodes(client, invocation).failed(products);
+    if (!failed.isEmpty()) {
+      invocation.warn(
+          "Serf does not reach %s; what still runs there may send requests to %s until it stops"
+              .formatted(NodeReasons.names(failed), name));
+    }
+  }
+
+  /** Waits until all nodes use the services, and returns the exit status. */
+  int awaitUse(String name, List<String> awaited, boolean hasAgent) throws InterruptedException {
+    while (true) {
+      SortedMap<String, String> open = new TreeMap<>();
+      String fault = "";
+      try {
+        open = ask(awaited, hasAgent);
+        if (open.isEmpty()) {
+          standbys.forEach(
+              one ->
+                  invocation.note(one + " is a standby; it enters rotation when its check passes"));
+          return ExitStatus.DONE;
+        }
+      } catch (SerfException e) {
+        fault = String.valueOf(e.getMessage());
+      }
+      if (UnitCommand.hasEnded(System.getenv())) {
+        warnNotUsed(name, "the main process of its unit has ended");
+        return ExitStatus.DONE; // systemd says so, and why.
+      }
+      hasAgent = hasAgent || agent.isRunning();
+      // Only the agent announces services. With wrong settings, it does not even start.
+      boolean isStuck = !fault.isEmpty() || (!hasAgent && open.containsKey(self));
+      String failure = failure(awaited);
+      if (isOverdue() && !failure.isEmpty()) {
+        invocation.report(failure + "; see: serf-handler checks");
+        return ExitStatus.FAILED;
+      } else if (isOverdue() || (isStuck && failure.isEmpty() && isStartOverdue())) {
+        String unserved = fault.isEmpty() ? unserved(open) : "";
+        if (!unserved.isEmpty()) {
+          invocation.report(unserved);
+          return ExitStatus.FAILED;
+        }
+        warnNotUsed(name, fault.isEmpty() ? NodeReasons.text(open) : fault);
+        return ExitStatus.DONE;
+      }
+      pause();
+    }
+  }
+
+  /**
+   * Returns the first service whose check fails, and why; empty if none does. Older results do not
+   * count, since the service may have been restarted.
+   */
+  private String failure(List<String> awaited) {
+    for (LocalInstance service : LocalInstance.all(agent)) {
+      for (LocalInstance.Failure check : service.failures()) {
+        if (awaited.stream().anyMatch(service::is)
+            && standbys.stream().noneMatch(service::is)
+            && isRecent(check)) {
+          return SafeText.escape(service.place()) + " does not work: " + check.output();
+        }
+      }
+    }
+    return "";
+  }
+
+  private boolean isRecent(LocalInstance.Failure check) {
+    return !check.since().isBefore(start.truncatedTo(ChronoUnit.SECONDS));
+  }
+
+  /**
+   * Finds the standbys of this node, which will not enter rotation however long the command waits.
+   * A result from before the command applies only after some seconds, because the instance may have
+   * been restarted as the active one.
+   */
+  private void findStandbys(Optional<Node> own, List<String> awaited) {
+    standbys.clear();
+    for (ServiceRegistration one : own.map(Node::services).orElse(List.of())) {
+      String place = one.toString();
+      if (one.isStandby()
+          && awaited.stream()
+              .anyMatch(
+                  entry -> entry.equals(LocalServices.ALL) || ServiceTags.isMeant(place, entry))
+          && (isStartOverdue()
+              || isOverdue()
+              || LocalInstance.all(agent).stream()
+                  .filter(service -> service.is(place))
+                  .flatMap(service -> service.failures().stream())
+                  .anyMatch(this::isRecent))) {
+        standbys.add(place);
+      }
+    }
+  }
+
+  /** Returns why an instance serves none of its users; empty if each may serve one. */
+  private String unserved(Map<String, String> open) {
+    if (open.values().stream().noneMatch(ConsumerVerdict::isUnreached)) {
+      return "";
+    }
+    Set<String> names = new HashSet<>();
+    instances.forEach(one -> names.add(one.source().product() + "/" + one.source().service()));
+    Set<String> answering = new HashSet<>(answers.keySet());
+    answering.removeIf(node -> answers.getOrDefault(node, "").isEmpty());
+    ConsumerReports uses;
+    try {
+      uses =
+          ConsumerReports.ask(
+              new ClusterQuery(client, answering),
+              answering,
+              DependencyQuery.about(names).request());
+    } catch (SerfException e) {
+      return ""; // Nothing is known.
+    }
+    boolean wouldBeStopped = UnitCommand.isInUnit(System.getenv());
+    for (Instance instance : instances) {
+      String failure = ConsumerVerdict.failure(instance, uses, open);
+      if (!failure.isEmpty() && (!wouldBeStopped || listensOnLoopbackAlone(instance))) {
+        return failure;
+      }
+    }
+    return "";
+  }
+
+  /** Returns whether this node itself sees why no other can reach one of its instances. */
+  public static boolean listensOnLoopbackAlone(Instance instance) {
+    Map<InetAddress, InetSocketAddress> places = new HashMap<>();
+    for (InetAddress address : List.of(instance.addr(), InetAddress.getLoopbackAddress())) {
+      places.put(address, new InetSocketAddress(address, instance.port()));
+    }
+    return places.size() > 1
+        && Connections.failures(places, MAX_PAUSE).keySet().equals(Set.of(instance.addr()));
+  }
+
+  void warnNotUsed(String name, String reason) {
+    invocation.warn("not all nodes use %s yet: %s".formatted(name, reason));
+  }
+
+  /** Returns the services of this node that only its record has. */
+  private static List<ServiceRegistration> untagged(Optional<Node> own, ServiceTags tags) {
+    Set<String> named = new HashSet<>();
+    tags.node().services().forEach(one -> named.add(one.toString()));
+    return own.map(Node::services).orElse(List.of()).stream()
+        .filter(one -> !named.contains(one.toString()))
+        .toList();
+  }
+
+  /** Returns the nodes that have not followed yet, each with the reason. */
+  private SortedMap<String, String> ask(List<String> awaited, boolean hasAgent) {
+    SortedMap<String, String> open = new TreeMap<>(NaturalOrder.INSTANCE);
+    ServiceTags tags = new ServiceTags(client.stats().tags());
+    ProductNodes fleet = new ProductNodes(client, invocation);
+    self = fleet.self();
+    boolean isAll = awaited.contains(LocalServices.ALL);
+    List<ServiceRegistration> services = new ArrayList<>();
+    Optional<Node> own =
+        Wiring.records(invocation.settings()).apply(Catalog.of(client.members())).node(self);
+    List<ServiceRegistration> untagged = untagged(own, tags);
+    if (inUse) {
+      findStandbys(own, awaited);
+    }
+    for (String entry : awaited) {
+      List<ServiceRegistration> found =
+          new ArrayList<>(isAll ? tags.node().services() : tags.services(entry));
+      for (ServiceRegistration one : untagged) {
+        if (isAll || ServiceTags.isMeant(one.toString(), entry)) {
+          found.add(one);
+        }
+      }
+      if (inUse && found.isEmpty()) {
+        String reason = LocalInstance.reason(agent, entry);
+        open.put(self, entry + " is not announced yet" + (reason.isEmpty() ? "" : ": " + reason));
+        return open;
+      }
+      found.removeIf(one -> standbys.contains(one.toString()));
+      if (inUse && found.stream().anyMatch(ServiceRegistration::down)) {
+        // Others use it nevertheless if all instances are out of service.
+        open.put(self, entry + " is still out of service");
+        return open;
+      }
+      services.addAll(found);
+    }
+    services.forEach(one -> products.add(one.product()));
+    if (services.isEmpty()) {
+      return open;
+    }
+    instances =
+        own.filter(node -> node.addr() != null)
+            .map(node -> services.stream().map(node::instance).toList())
+            .orElse(List.of());
+    List<String> names = new ArrayList<>();
+    boolean namesNone = isAll && standbys.isEmpty(); // A query without names means all services.
+    for (ServiceRegistration one : namesNone ? List.<ServiceRegistration>of() : services) {
+      if (String.join("...", names).length() < MAX_NAMES_LENGTH) {
+        names.add(one.toString());
+      }
+    }
+    DrainAckQuery query = new DrainAckQuery(self, names, inUse);
+    SortedSet<String> expected = fleet.alive();
+    expected.removeIf(node -> answers.containsKey(node) && reasonOf(node).isEmpty());
+    fleet.expect(expected.stream().filter(answers::containsKey).toList()); // They have answered.
+    ask(fleet, query, expected);
+    // Nodes of other products may run no serf-handler, or another program that answers.
+    SortedSet<String> users = fleet.matching(ServiceTags.PRODUCTS, EVERY_PRODUCT);
+    services.forEach(one -> users.addAll(fleet.of(one.product())));
+    if (!hasAgent) {
+      users.remove(self);
+    }
+    Set<String> silent = new HashSet<>(expected);
+    silent.retainAll(users);
+    silent.removeAll(answers.keySet());
+    SortedMap<String, String> silence = fleet.explainMissingAnswers(silent);
+    silent.removeIf(node -> !ProductNodes.OLDER.equals(silence.get(node)));
+    silent.removeAll(fleet.withFirstVersion(silent, services.get(0).product()));
+    if (!silent.isEmpty()) { // They have answered another question, so they may have been busy.
+      ask(fleet, query, silent);
+    }
+    silence.keySet().removeAll(answers.keySet());
+    for (String node : expected) {
+      reasonOf(node).ifPresent(reason -> open.put(node, reason));
+      answers.putIfAbsent(node, "");
+    }
+    if (!silence.isEmpty()) {
+      invocation.warn(
+          NodeReasons.text(silence)
+              + (inUse
+                  ? "; not waiting for it"
+                  : "; what still uses the service there fails when the service stops")
+              + (silence.containsValue(ProductNodes.NO_AGENT)
+                  ? ". If serf-handler should run there, start it"
+                  : ""));
+    }
+    return open;
+  }
+
+  private void ask(ProductNodes fleet, DrainAckQuery query, Set<String> expected) {
+    fleet
+        .query(
+            QueryRequest.builder(DrainAckQuery.NAME).payload(Payload.of(query.payload())),
+            expected,
+            /* isForAll= */ true)
+        .answers()
+        .forEach(
+            (node, answer) -> {
+              String text = answer.text();
+              if (expected.contains(node)
+                  && (text.equals(DrainAckQuery.DONE) || DrainAckQuery.reason(text).isPresent())) {
+                answers.put(node, text);
+              }
+            });
+  }
+
+  /** Returns why a node has not followed yet; empty if nobody waits for it. */
+  private Optional<String> reasonOf(String node) {
+    return DrainAckQuery.reason(answers.getOrDefault(node, ""));
+  }
+}

@@ -1,0 +1,80 @@
+package io.github.serfhandler.app.commands.service;
+
+import io.github.serfhandler.app.wiring.RunningAgent;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.registry.ServiceMonitor;
+import io.github.serfhandler.service.tags.ServiceTags;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A service of this node, as the {@link RunningAgent} has it. Immutable.
+ *
+ * @param place as in the tag {@code svc}
+ * @param source {@code settings}, {@code api} or {@code tags}
+ * @param state why it is not in use, or else its status, for people
+ * @param failures its checks that fail
+ */
+record LocalInstance(String place, String source, String state, List<Failure> failures) {
+  /**
+   * A check that fails. Immutable.
+   *
+   * @param since in whole seconds
+   */
+  record Failure(Instant since, String output) {}
+
+  /** Returns the services that the agent has now; none if it does not run, or nobody knows. */
+  static List<LocalInstance> all(RunningAgent agent) {
+    return !agent.isRunning()
+        ? List.of()
+        : agent.status(
+            ServiceMonitor.STATUS_FILE,
+            List.of(),
+            json ->
+                json.required("services").asArray().elements().stream()
+                    .map(LocalInstance::of)
+                    .toList());
+  }
+
+  /** Returns the services that the agent itself puts into the tags. */
+  static List<LocalInstance> announced(RunningAgent agent) {
+    return all(agent).stream().filter(one -> !one.source.equals("tags")).toList();
+  }
+
+  /**
+   * Returns why the agent does not announce a service; empty if it does not know the service.
+   *
+   * @param service as in the tag {@code svc}; without a port, any of its ports
+   */
+  static String reason(RunningAgent agent, String service) {
+    return all(agent).stream()
+        .filter(one -> ServiceTags.isMeant(one.place, service))
+        .map(LocalInstance::state)
+        .findFirst()
+        .orElse("");
+  }
+
+  private static LocalInstance of(JsonValue json) {
+    List<Failure> failures = new ArrayList<>();
+    for (JsonValue check : json.required("checks").asArray()) {
+      if (check.required("status").asText().equals("critical")) {
+        Instant since = Instant.parse(check.required("since").asText());
+        failures.add(new Failure(since, check.required("output").asText()));
+      }
+    }
+    String place = json.required("service").asText();
+    String reason = json.required("reason").asText();
+    return new LocalInstance(
+        place,
+        json.required("source").asText(),
+        reason.isEmpty() ? place + " is " + json.required("status").asText() : reason,
+        failures);
+  }
+
+  /** Returns whether it is a service as in the tag {@code svc}; without a port, at any port. */
+  boolean is(String named) {
+    return !new ServiceTags(Map.of(ServiceTags.SVC, place)).services(named).isEmpty();
+  }
+}

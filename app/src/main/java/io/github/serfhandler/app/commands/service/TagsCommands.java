@@ -1,0 +1,228 @@
+package io.github.serfhandler.app.commands.service;
+
+import io.github.serfhandler.app.cli.Command;
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.wiring.RunningAgent;
+import io.github.serfhandler.app.wiring.Wiring;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.TagProblem;
+import io.github.serfhandler.client.AgentStats;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.service.tags.LocalTags;
+import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.util.advice.Nearest;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiFunction;
+
+/** The commands that show and change the services in the tags of the local agent. Stateless. */
+public final class TagsCommands {
+  private TagsCommands() {}
+
+  public static Command add() {
+    return new Command(
+            "tags add",
+            "announces services that this node runs",
+            invocation ->
+                change(invocation, new RunningAgent(invocation.settings()), TagsCommands::add))
+        .arguments("PRODUCT/SERVICE[:ADDR][:PORT] ...")
+        .settings("rpc conf_dir");
+  }
+
+  public static Command remove() {
+    return new Command(
+            "tags remove", "withdraws services that this node no longer runs", TagsCommands::remove)
+        .arguments("PRODUCT/SERVICE[:PORT] ...")
+        .settings("rpc conf_dir");
+  }
+
+  private static int change(
+      Invocation invocation,
+      RunningAgent agent,
+      BiFunction<ServiceTags, String, ServiceTags> change)
+      throws IOException, InterruptedException {
+    List<String> entries = new ArrayList<>();
+    for (String argument : invocation.arguments()) {
+      entries.addAll(ServiceRegistration.entries(argument));
+    }
+    if (entries.isEmpty()) {
+      throw new UsageException("a service is missing; write for example shop/web:8080");
+    }
+    LocalTags.Change done;
+    List<String> results = new ArrayList<>();
+    try (SerfClient client = Wiring.client(invocation.settings())) {
+      done =
+          LocalTags.change(
+              client,
+              invocation.settings().value(SettingsTable.CONF_DIR),
+              before -> {
+                ServiceTags after = before;
+                for (String entry : entries) {
+                  ServiceTags next = change.apply(after, entry);
+                  results.addAll(results(after, next, entry));
+                  after = next;
+                }
+                return requireShort(after);
+              },
+              invocation::warn);
+    }
+    results.forEach(result -> invocation.print(result));
+    if (!done.after().equals(done.before())) {
+      explain(invocation, agent, done.before(), done.after());
+    }
+    return ExitStatus.DONE;
+  }
+
+  private static int remove(Invocation invocation) throws IOException, InterruptedException {
+    RunningAgent agent = new RunningAgent(invocation.settings());
+    return change(
+        invocation,
+        agent,
+        (tags, entry) -> {
+          requireRemovable(entry, agent);
+          return remove(tags, entry);
+        });
+  }
+
+  /** Fails if {@code agent} would announce a removed service again. */
+  private static void requireRemovable(String entry, RunningAgent agent) {
+    for (LocalInstance own : LocalInstance.announced(agent)) {
+      if (own.is(entry)) {
+        throw new FailedException(
+            "cannot remove %s: it %s"
+                .formatted(
+                    SafeText.escape(own.place()),
+                    own.source().equals("settings")
+                        ? "comes from the settings; remove it there"
+                        : "was registered over the HTTP API; deregister it there"));
+      }
+    }
+  }
+
+  private static ServiceTags add(ServiceTags tags, String entry) {
+    try {
+      return tags.add(entry);
+    } catch (IllegalArgumentException e) {
+      throw new UsageException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Removes a service; fails if it is missing, or if another tag describes it as well. */
+  static ServiceTags remove(ServiceTags tags, String entry) {
+    ServiceTags result = tags.remove(entry);
+    for (ServiceRegistration service : result.services(entry)) {
+      throw new FailedException(
+          "cannot remove %s: it is described by the tag %s; remove it from the configuration of the Serf agent"
+              .formatted(service, ServiceTags.longTag(service)));
+    }
+    if (result.equals(tags)) {
+      List<String> names = tags.entries(ServiceTags.SVC);
+      if (entry.indexOf(':') < 0) {
+        names = names.stream().map(ServiceTags::withoutPort).toList();
+      }
+      String hint = Nearest.hint(entry, names);
+      throw new FailedException(
+          "cannot remove %s: this node has no such service%s"
+              .formatted(
+                  SafeText.quote(entry), hint.isEmpty() ? "; see: serf-handler tags list" : hint));
+    }
+    return result;
+  }
+
+  private static List<String> results(ServiceTags before, ServiceTags after, String entry) {
+    List<String> results = new ArrayList<>();
+    after.entriesWithout(before).forEach(added -> results.add("added " + added));
+    before.entriesWithout(after).forEach(removed -> results.add("removed " + removed));
+    return results.isEmpty() ? List.of("unchanged " + entry) : results;
+  }
+
+  private static ServiceTags requireShort(ServiceTags tags) {
+    int size = Node.encodedSize(tags.all());
+    if (size > Node.MAX_TAG_BYTES) {
+      throw new FailedException(
+          "cannot change the tags: together they would take %d bytes, and Serf allows %d; %s"
+              .formatted(size, Node.MAX_TAG_BYTES, tags.spaceRemedy()));
+    }
+    return tags;
+  }
+
+  /** Prints what the user may not expect. */
+  private static void explain(
+      Invocation invocation, RunningAgent agent, ServiceTags before, ServiceTags after) {
+    for (String added : after.entriesWithout(before)) {
+      for (String old : before.entriesOf(added)) {
+        invocation.note(
+            "%1$s stays as well; if the service moved: serf-handler tags remove %1$s"
+                .formatted(SafeText.escape(old)));
+      }
+    }
+    String products = after.all().getOrDefault(ServiceTags.PRODUCTS, "");
+    if (!products.equals(before.all().getOrDefault(ServiceTags.PRODUCTS, ""))) {
+      invocation.note("This node now belongs to: " + SafeText.escape(products));
+    }
+    ServiceTags kept = after;
+    for (LocalInstance own : LocalInstance.announced(agent)) {
+      kept = kept.remove(own.place());
+    }
+    JsonObject.Builder tags = JsonObject.builder();
+    kept.with(ServiceTags.SVC, String.join(",", kept.entries(ServiceTags.SVC)))
+        .all()
+        .forEach(
+            (tag, value) -> {
+              if (!Set.of(ServiceTags.DOWN, ServiceTags.STARTING, Node.RECORD, Publisher.PEER_TAG)
+                  .contains(tag)) {
+                tags.put(tag, value);
+              }
+            });
+    invocation.note(
+        "Serf forgets this when its agent restarts, unless it uses -tags-file. To keep it, set in"
+            + " its configuration:");
+    invocation.note("  \"tags\": " + SafeText.escape(tags.build().compact()));
+  }
+
+  public static Command list() {
+    return new Command(
+            "tags list", "prints the services that this node announces", TagsCommands::list)
+        .options(Rows.FORMAT)
+        .settings("rpc");
+  }
+
+  private static int list(Invocation invocation) {
+    AgentStats stats;
+    try (SerfClient client = Wiring.client(invocation.settings())) {
+      stats = client.stats();
+    }
+    ServiceTags tags = new ServiceTags(stats.tags());
+    Node node = tags.node();
+    List<ServiceRegistration> inShortForm = tags.inShortForm();
+    Rows rows = new Rows("product", "service", "port", "tag");
+    for (ServiceRegistration service : node.services()) {
+      rows.add(
+          service.product(),
+          service.service(),
+          service.port() == 0 ? null : service.port(),
+          inShortForm.contains(service) ? ServiceTags.SVC : ServiceTags.longTag(service));
+    }
+    rows.print(invocation);
+    if (rows.isEmpty()) {
+      invocation.note(
+          "this node announces no services; add one with: serf-handler tags add shop/web:8080");
+    }
+    for (TagProblem one : node.problems()) {
+      TagProblem problem = new TagProblem(stats.agentName(), one.tag(), one.value(), one.reason());
+      invocation.note(problem.message());
+    }
+    return ExitStatus.DONE;
+  }
+}

@@ -1,0 +1,104 @@
+package io.github.serfhandler.app.commands.service;
+
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.exec.ProgramResult;
+import io.github.serfhandler.exec.ProgramRunner;
+import io.github.serfhandler.files.StoreException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A command that the systemd unit of an application runs beside it, as in {@code ExecStartPost} and
+ * {@code ExecStop}. What goes wrong in discovery is only a warning there: systemd would stop the
+ * application, or count its end as a failure and start it again. Stateless.
+ */
+public final class UnitCommand {
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final Pattern UNIT =
+      Pattern.compile("/([^/]+\\.service)(?:/|$)", Pattern.MULTILINE);
+
+  private UnitCommand() {}
+
+  /** What the command does. */
+  interface Work {
+    int run() throws IOException, InterruptedException;
+  }
+
+  /** Does the work, and returns its exit status; 0 if it throws something in a unit. */
+  static int run(Invocation invocation, Work work) throws IOException, InterruptedException {
+    if (!isInUnit(System.getenv())) {
+      return work.run();
+    }
+    try {
+      return work.run();
+    } catch (FailedException | SerfException | StoreException | UncheckedIOException e) {
+      invocation.warn(String.valueOf(e.getMessage()));
+    } catch (IOException e) {
+      invocation.warn(FailedException.describe(e));
+    }
+    return ExitStatus.DONE;
+  }
+
+  /** Returns whether systemd runs this process beside the main process of a service. */
+  public static boolean isInUnit(Map<String, String> environment) {
+    return environment.containsKey("INVOCATION_ID")
+        && (environment.containsKey("MAINPID") || environment.containsKey("SERVICE_RESULT"));
+  }
+
+  /**
+   * Returns whether systemd has started the service by itself, at boot or after a crash, so that
+   * nobody waits for the result.
+   */
+  static boolean isStartedBySystemd() throws InterruptedException {
+    if (!isInUnit(System.getenv())) {
+      return false;
+    }
+    String state = systemctl("is-system-running");
+    return state.equals("initializing")
+        || state.equals("starting")
+        || property("NRestarts").matches("[1-9].*");
+  }
+
+  /**
+   * Returns whether the application has ended meanwhile. Its main process can be another one by
+   * now, which systemd knows.
+   */
+  static boolean hasEnded(Map<String, String> environment) throws InterruptedException {
+    String pid = environment.getOrDefault("MAINPID", "");
+    return isInUnit(environment)
+        && pid.matches("[0-9]{1,18}")
+        && ProcessHandle.of(Long.parseLong(pid)).isEmpty()
+        && !property("MainPID").matches("[1-9].*");
+  }
+
+  /** Returns a property of the unit; empty if it is not known. */
+  private static String property(String name) throws InterruptedException {
+    try {
+      Matcher unit = UNIT.matcher(Files.readString(Path.of("/proc/self/cgroup")));
+      String line = unit.find() ? systemctl("show", "--property=" + name, unit.group(1)) : "";
+      return line.startsWith(name + "=") ? line.substring(name.length() + 1) : "";
+    } catch (IOException e) {
+      return "";
+    }
+  }
+
+  private static String systemctl(String... arguments) throws InterruptedException {
+    List<String> argv = new ArrayList<>(List.of("systemctl"));
+    argv.addAll(List.of(arguments));
+    ProgramResult result =
+        new ProgramRunner().run(Program.of(argv, TIMEOUT), ProgramRunner.NOTHING);
+    return result.output().isEmpty() ? "" : result.output().get(0).strip();
+  }
+}

@@ -1,0 +1,332 @@
+package io.github.serfhandler.app.commands.service;
+
+import io.github.serfhandler.app.cli.Command;
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.commands.cluster.CatalogCommands;
+import io.github.serfhandler.app.commands.service.WhyInstance.Knowledge;
+import io.github.serfhandler.app.commands.service.WhyInstance.Step;
+import io.github.serfhandler.app.settings.FileSetting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.text.NodeReasons;
+import io.github.serfhandler.app.wiring.ClusterReport;
+import io.github.serfhandler.app.wiring.RunningAgent;
+import io.github.serfhandler.app.wiring.Wiring;
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.reachability.ConsumerReport;
+import io.github.serfhandler.cluster.status.RotationCount;
+import io.github.serfhandler.config.ConfigRenderer;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.util.Connections;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * {@code why}: explains whether this node uses the instances of a service, and why not. Changes
+ * nothing. Confined to one thread.
+ */
+public final class WhyCommand {
+  private static final int MAX_CONNECTIONS = 20;
+  private static final Duration CONNECTING = Duration.ofSeconds(1);
+
+  private final Invocation invocation;
+  private final Settings settings;
+  private final SerfClient client;
+  private final RunningAgent agent;
+  private final Snapshot snapshot;
+  private final FileStore store = Wiring.store(notice -> {});
+  private final List<FileSpec> files;
+  private final List<String> warnings = new ArrayList<>();
+
+  private WhyCommand(Invocation invocation, SerfClient client) {
+    this.invocation = invocation;
+    this.settings = invocation.settings();
+    this.client = client;
+    this.agent = new RunningAgent(settings);
+    this.files = new ArrayList<>(FileSetting.specs(settings));
+    this.snapshot =
+        Wiring.discovery(settings, files, store, invocation.configStore(), warnings::add)
+            .preview(client.stats().agentName(), client.members());
+    files.removeIf(file -> file.renderer() instanceof ConfigRenderer);
+  }
+
+  public static Command command() {
+    return new Command(
+            "why", "explains why this node does not use a service of another", WhyCommand::run)
+        .arguments("SERVICE [NODE]")
+        .options(Rows.FORMAT)
+        .settings(
+            "rpc conf_dir products observe files hosts guard dns.listen api.listen api.socket");
+  }
+
+  private static int run(Invocation invocation) throws InterruptedException {
+    try (SerfClient client = Wiring.client(invocation.settings())) {
+      WhyCommand command = new WhyCommand(invocation, client);
+      String service = command.service(invocation.arguments().get(0));
+      List<WhyInstance> instances = command.explain(service, invocation.argument(1));
+      command.warnings.forEach(invocation::warn);
+      command.agent.silence().ifPresent(invocation::warn);
+      if (!invocation.value(Rows.FORMAT)) {
+        command.printOtherUsers(service, invocation.argument(1));
+      }
+      return command.print(service, instances);
+    }
+  }
+
+  /** Returns the service with its product: that of the only one with this name, or the default. */
+  private String service(String typed) {
+    if (typed.indexOf('/') >= 0) {
+      String[] legal = NameRules.withLegalService(typed).split("/", 2);
+      return snapshot.catalog().services(legal[0]).contains(legal[1])
+          ? String.join("/", legal)
+          : typed;
+    }
+    String name = ServiceTags.withoutPort(typed);
+    Set<String> products = new TreeSet<>(snapshot.catalog().products());
+    products.removeIf(product -> !snapshot.catalog().services(product).contains(name));
+    Optional<Node> node = products.isEmpty() ? snapshot.node(typed) : Optional.empty();
+    if (node.isPresent()) {
+      String example =
+          node.get().services().isEmpty() ? "SERVICE" : node.get().services().get(0).toString();
+      throw new UsageException(
+          "%1$s is a node; name a service of it, too: serf-handler why %2$s %1$s"
+              .formatted(SafeText.escape(typed), ServiceTags.withoutPort(example)));
+    }
+    Optional<String> product =
+        products.size() == 1
+            ? Optional.of(products.iterator().next())
+            : snapshot.defaultProduct().filter(one -> products.isEmpty() || products.contains(one));
+    return product
+        .map(one -> one + "/" + typed)
+        .orElseThrow(
+            () ->
+                new UsageException(
+                    "write the product, too: "
+                        + (products.isEmpty() ? "PRODUCT" : products.iterator().next())
+                        + "/"
+                        + SafeText.escape(typed)));
+  }
+
+  /** An instance that a node announces. */
+  private record Announced(Node node, ServiceRegistration service) {}
+
+  private List<WhyInstance> explain(String service, Optional<String> node)
+      throws InterruptedException {
+    ServiceRegistration wanted;
+    try {
+      wanted = ServiceTags.parse(service);
+    } catch (IllegalArgumentException e) {
+      throw new UsageException(String.valueOf(e.getMessage()));
+    }
+    Predicate<Node> counts = RotationCount.counted(snapshot.catalog());
+    List<Announced> found = new ArrayList<>();
+    for (Node one : snapshot.nodes()) {
+      for (ServiceRegistration other : one.services()) {
+        if (other.product().equals(wanted.product())
+            && other.service().equals(wanted.service())
+            && (node.isPresent() ? node.get().equals(one.name()) : counts.test(one))
+            && (wanted.port() == 0 || wanted.port() == other.port())) {
+          found.add(new Announced(one, other));
+        }
+      }
+    }
+    if (found.isEmpty()) {
+      return List.of(
+          new WhyMissing(
+                  snapshot,
+                  ClusterReport.knownNodes(settings),
+                  nodes -> ClusterReport.reasons(settings, client, nodes),
+                  name -> LocalInstance.reason(agent, name))
+              .explain(wanted, node));
+    }
+    Knowledge known = knowledge(wanted, found);
+    return found.stream()
+        .map(one -> WhyInstance.of(one.node, one.service, known))
+        .sorted(Comparator.comparing(WhyInstance::worst).reversed())
+        .toList();
+  }
+
+  private Knowledge knowledge(ServiceRegistration service, List<Announced> found)
+      throws InterruptedException {
+    List<Instance> instances = found.stream().map(one -> one.node.instance(one.service)).toList();
+    KnownNodes known = ClusterReport.knownNodes(settings);
+    Set<String> asked =
+        found.stream()
+            .filter(one -> one.node.status() == MemberStatus.ALIVE)
+            .filter(one -> one.service.down() || known.hasHandler(one.node.name()))
+            .map(one -> one.node.name())
+            .collect(Collectors.toSet());
+    DownReasons reasons = ClusterReport.reasons(settings, client, asked);
+    Set<String> silent = new HashSet<>(asked);
+    silent.removeIf(name -> reasons.byNode().containsKey(name) || !known.hasHandler(name));
+    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    String agentFault =
+        agent.isRunning()
+            ? ""
+            : "no serf-handler agent runs with the directory " + confDir.toAbsolutePath();
+    Map<String, String> problems = agentFault.isEmpty() ? WhyFile.problems(agent) : Map.of();
+    List<WhyFile> shown = new ArrayList<>();
+    if (snapshot.subscription().sees(service.product(), service.service())) {
+      for (FileSpec file : files) {
+        String problem = problems.getOrDefault(file.path().toAbsolutePath().toString(), "");
+        try {
+          shown.add(WhyFile.of(file, snapshot, service, instances, store, problem));
+        } catch (StoreException e) {
+          throw new FailedException(String.valueOf(e.getMessage()), e); // Only if it is denied.
+        }
+      }
+    }
+    List<String> servers = new ArrayList<>();
+    if (settings.get(SettingsTable.DNS_LISTEN).isPresent()) {
+      servers.add("DNS");
+    }
+    if (settings.get(SettingsTable.API_LISTEN).isPresent()
+        || settings.get(SettingsTable.API_SOCKET).isPresent()) {
+      servers.add("the HTTP API");
+    }
+    boolean isTold = shown.stream().anyMatch(file -> file.unused().isPresent());
+    ServiceName wanted = new ServiceName(service.product(), service.service());
+    boolean isMeantToReach =
+        settings.get(SettingsTable.USES).map(uses -> uses.contains(wanted)).orElse(true);
+    return new Knowledge(
+        snapshot,
+        reasons,
+        silent,
+        shown,
+        servers,
+        isTold || !isMeantToReach
+            ? Map.of()
+            : refusals(snapshot.view().instances(service.product(), service.service())),
+        agentFault);
+  }
+
+  /** Connects to the first instances, as their clients do, and returns why that fails. */
+  private Map<Instance, String> refusals(List<Instance> instances) {
+    Map<Instance, InetSocketAddress> places = new HashMap<>();
+    instances.stream()
+        .filter(
+            one ->
+                snapshot
+                    .node(one.node())
+                    .filter(node -> node.allowsTcpProbe(one.source()))
+                    .isPresent())
+        .limit(MAX_CONNECTIONS)
+        .forEach(one -> places.put(one, new InetSocketAddress(one.addr(), one.port())));
+    return Connections.failures(places, CONNECTING);
+  }
+
+  /** Prints which other users of a service do not reach it, or its instances on one node. */
+  private void printOtherUsers(String service, Optional<String> node) {
+    String name = ServiceTags.withoutPort(service);
+    List<ConsumerReport> users =
+        ClusterReport.uses(settings, client, snapshot.catalog(), Set.of(name)).of(name);
+    List<Problem> problems =
+        users.stream()
+            .filter(use -> !use.node().equals(snapshot.self()))
+            .filter(
+                use -> node.isPresent() ? use.unreached().containsKey(node.get()) : !use.isWell())
+            .map(use -> use.problem(users))
+            .toList();
+    List<String> lines = CatalogCommands.lines(problems);
+    lines.forEach(this::print);
+    if (!lines.isEmpty()) {
+      print("");
+    }
+  }
+
+  private int print(String service, List<WhyInstance> instances) {
+    boolean isUsed = instances.stream().allMatch(WhyInstance::isUsed);
+    if (invocation.value(Rows.FORMAT)) {
+      Rows rows = new Rows("instance", "used", "answer", "remedy", "steps");
+      for (WhyInstance one : instances) {
+        Rows steps = new Rows("result", "subject", "finding", "remedy");
+        for (Step step : one.steps()) {
+          steps.add(step.result().word(), step.subject(), step.finding(), step.remedy());
+        }
+        rows.add(one.name(), JsonValue.of(one.isUsed()), one.answer(), one.remedy(), steps.json());
+      }
+      rows.print(invocation);
+      return isUsed ? ExitStatus.DONE : ExitStatus.FAILED;
+    }
+    if (instances.size() == 1) {
+      explain(instances.get(0).name(), instances);
+      return isUsed ? ExitStatus.DONE : ExitStatus.FAILED;
+    }
+    int used = (int) instances.stream().filter(WhyInstance::isUsed).count();
+    print("%s: %s on this node".formatted(service, new RotationCount(used, instances.size())));
+    Map<List<Step>, List<WhyInstance>> byFault = new LinkedHashMap<>();
+    for (WhyInstance one : instances) {
+      byFault.computeIfAbsent(one.faults(), same -> new ArrayList<>()).add(one);
+    }
+    byFault.forEach(
+        (faults, same) -> {
+          String names = NodeReasons.names(same.stream().map(WhyInstance::name).toList());
+          if (faults.isEmpty()) {
+            print("");
+            print("used: " + names);
+          } else {
+            print("");
+            explain(names, same);
+          }
+        });
+    return isUsed ? ExitStatus.DONE : ExitStatus.FAILED;
+  }
+
+  /** Prints the answer for instances with the same faults, the steps, and what mends it. */
+  private void explain(String names, List<WhyInstance> same) {
+    WhyInstance one = same.get(0);
+    print(one.answer(names + (same.size() == 1 ? " is" : " are")));
+    List<String> places = new ArrayList<>();
+    for (Step step : one.steps()) {
+      if (step.isPlace() && step.result() == WhyInstance.Result.OK) {
+        places.add(step.subject());
+      } else if (same.size() == 1 || one.faults().contains(step)) {
+        print("  %-4s  %s".formatted(step.result().word(), step.text()));
+      }
+    }
+    if (!places.isEmpty()) {
+      print("  ok    used by " + String.join(", ", places));
+    }
+    String remedy = one.remedy();
+    if (!remedy.isEmpty()) {
+      print(remedy.substring(0, 1).toUpperCase(Locale.ROOT) + remedy.substring(1));
+    }
+  }
+
+  private void print(String line) {
+    invocation.print(line);
+  }
+}

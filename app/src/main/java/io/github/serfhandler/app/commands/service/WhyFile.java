@@ -1,0 +1,190 @@
+package io.github.serfhandler.app.commands.service;
+
+import io.github.serfhandler.app.wiring.RunningAgent;
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.files.managed.FilePreview;
+import io.github.serfhandler.files.managed.ManagedFiles;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.util.Addresses;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/**
+ * What a file of this node, and the running program that reads it, do with the instances of a
+ * service. Immutable.
+ *
+ * @param name its path; only the name for those that every node has
+ * @param isNamed whether a setting names it; the others are those that every node has
+ * @param hasService whether it shows the service at all
+ * @param isCurrent whether it shows the present state of the cluster
+ * @param shown the instances that the present file has in use
+ * @param isCertain whether {@code shown} is: a file that is out of date is searched for addresses
+ * @param problem why the file is out of date, or its program has not read it; empty if neither is
+ *     the case
+ * @param unused what the running program says about the instances that it does not use; empty if it
+ *     cannot be asked
+ */
+record WhyFile(
+    String name,
+    boolean isNamed,
+    boolean hasService,
+    boolean isCurrent,
+    Set<Instance> shown,
+    boolean isCertain,
+    String problem,
+    Optional<Map<Instance, Problem>> unused) {
+  private static final Pattern PLACE =
+      Pattern.compile("(?:[0-9]+(?:\\.[0-9]+){3}|\\[[0-9a-f:.]+]):[0-9]+");
+
+  /**
+   * Compares a file with what it should show. Writes nothing.
+   *
+   * @param instances all instances of the service, in any state
+   * @param problem what the resident agent says about the file; may be empty
+   * @throws StoreException if this user may not read the file
+   */
+  static WhyFile of(
+      FileSpec spec,
+      Snapshot snapshot,
+      ServiceRegistration service,
+      List<Instance> instances,
+      FileStore store,
+      String problem)
+      throws InterruptedException {
+    String name = String.valueOf(spec.isPlain() ? spec.path().getFileName() : spec.path());
+    try {
+      byte[] with = render(spec, with(snapshot, service, instances), store);
+      byte[] without = render(spec, with(snapshot, service, List.of()), store);
+      if (Arrays.equals(with, without)) {
+        return new WhyFile(
+            name, !spec.isPlain(), false, true, Set.of(), true, "", Optional.empty());
+      }
+      FilePreview preview = FilePreview.of(spec, snapshot, store);
+      Set<Instance> wanted =
+          Set.copyOf(snapshot.view().instances(service.product(), service.service()));
+      // Distances are not measured here, so the order of the instances may differ.
+      boolean isCurrent = preview.hasSameContent() || spec.renderer().wantsDistances();
+      Set<String> places = isCurrent ? Set.of() : places(preview.before());
+      Set<Instance> found = new HashSet<>(instances);
+      found.removeIf(one -> !places.contains(place(one)));
+      boolean hasPlaces = isCurrent || places(with).contains(place(instances.get(0)));
+      Optional<Map<Instance, Problem>> unused = Optional.empty();
+      String reason = problem;
+      if (spec.live().isPresent()) {
+        try {
+          unused =
+              Optional.of(
+                  spec.live().get().unused(service.product(), service.service(), instances));
+        } catch (LiveUpdateException e) {
+          reason = String.valueOf(e.getMessage());
+        }
+      }
+      return new WhyFile(
+          name,
+          !spec.isPlain(),
+          true,
+          isCurrent,
+          isCurrent ? wanted : found,
+          hasPlaces || !preview.exists(),
+          reason,
+          unused);
+    } catch (StoreException | RenderException e) {
+      if (e instanceof StoreException denied && denied.isDenied()) {
+        throw denied;
+      }
+      return new WhyFile(
+          name,
+          !spec.isPlain(),
+          true,
+          false,
+          Set.of(),
+          false,
+          String.valueOf(e.getMessage()),
+          Optional.empty());
+    }
+  }
+
+  /**
+   * Returns what the resident agent says about files that it cannot update, or whose programs do
+   * not reload, by their absolute paths.
+   */
+  static Map<String, String> problems(RunningAgent agent) {
+    return agent.status(ManagedFiles.STATUS_FILE, Map.of(), WhyFile::problemsIn);
+  }
+
+  private static Map<String, String> problemsIn(JsonValue status) {
+    Map<String, String> problems = new HashMap<>();
+    for (JsonValue group : status.required("groups").asArray()) {
+      String program = cause(group, "problem");
+      for (JsonValue file : group.required("files").asArray()) {
+        String own = cause(file, "reason");
+        String text = own.isEmpty() ? program : own;
+        if (!text.isEmpty()) {
+          problems.put(file.required("path").asText(), text);
+        }
+      }
+    }
+    return problems;
+  }
+
+  /** Returns the cause in one line; an earlier version has only written the whole text. */
+  private static String cause(JsonValue state, String whole) {
+    return state.member("cause").orElseGet(() -> state.required(whole)).asText();
+  }
+
+  private static byte[] render(FileSpec spec, Snapshot snapshot, FileStore store) {
+    return FilePreview.of(spec, snapshot, store).after();
+  }
+
+  /** Returns a snapshot where exactly these instances of a service are in use. */
+  private static Snapshot with(
+      Snapshot snapshot, ServiceRegistration service, List<Instance> instances) {
+    SortedMap<String, SortedMap<String, List<Instance>>> products =
+        new TreeMap<>(snapshot.view().products());
+    SortedMap<String, List<Instance>> services =
+        new TreeMap<>(snapshot.view().services(service.product()));
+    services.put(service.service(), instances);
+    products.put(service.product(), services);
+    return new Snapshot(
+        snapshot.self(),
+        snapshot.catalog(),
+        new View(products, List.of()),
+        snapshot.distances(),
+        snapshot.lost(),
+        snapshot.subscription());
+  }
+
+  /** Returns the addresses in a file, without those of servers that it disables. */
+  private static Set<String> places(byte[] file) {
+    Set<String> places = new HashSet<>();
+    for (String line : new String(file, StandardCharsets.ISO_8859_1).split("\n", -1)) {
+      if (!line.endsWith(" disabled")) {
+        PLACE.matcher(line).results().forEach(place -> places.add(place.group()));
+      }
+    }
+    return places;
+  }
+
+  private static String place(Instance instance) {
+    String literal = Addresses.text(instance.addr());
+    return (literal.indexOf(':') < 0 ? literal : "[" + literal + "]") + ":" + instance.port();
+  }
+}

@@ -1,0 +1,393 @@
+package io.github.serfhandler.app.commands.service;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.RetainedInstance;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.cluster.status.RotationCount;
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.util.Addresses;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The way of an instance from the tags of its node to the files, servers and load balancers of this
+ * node, and where it ends. Immutable.
+ *
+ * <p>The first steps decide whether this node wants to use the instance: it is announced, Serf
+ * reaches its node, it is in service, and this node sees its product. The others tell whether each
+ * place follows: a file that its check rejects may not have a new instance yet, or still have one
+ * that was drained.
+ *
+ * @param name the service and its node: {@code shop/web:8080 on web3}
+ */
+public record WhyInstance(String name, List<Step> steps) {
+  /** What follows the reason of an instance that {@link RotationCount#staysInUse}. */
+  public static final String STAYS = "; it stays in use, as all others are out of service, too";
+
+  private static final String HAPROXY = "HAProxy";
+  private static final String START = "start it: systemctl start serf-handler";
+  private static final Set<Result> USED = Set.of(Result.OK, Result.WARN);
+
+  /** How far the instance came; the worst last. */
+  enum Result {
+    OK,
+    /** It has nothing to do with the instance. */
+    SKIP,
+    /** The instance is used, but something is wrong. */
+    WARN,
+    FAIL;
+
+    String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /**
+   * A step on the way. Immutable.
+   *
+   * @param isPlace whether it is a place where the instance is used, and not a condition for that
+   * @param finding what was found: a sentence, which the subject of a place begins
+   * @param remedy what mends it, with a command at its end; may be empty
+   */
+  record Step(Result result, boolean isPlace, String subject, String finding, String remedy) {
+    /** Returns the whole sentence. */
+    String text() {
+      return isPlace && !finding.startsWith(subject) ? subject + " " + finding : finding;
+    }
+  }
+
+  /**
+   * What this node knows.
+   *
+   * @param reasons of the instances that are out of service
+   * @param silent the nodes where serf-handler has run, and does not answer
+   * @param files those that show services
+   * @param servers what answers questions about services, {@code DNS} and {@code HTTP API}
+   * @param refusals why this node cannot connect to instances, where it has tried
+   * @param agentFault why no resident agent keeps all this up to date; empty if one does
+   */
+  record Knowledge(
+      Snapshot snapshot,
+      DownReasons reasons,
+      Set<String> silent,
+      List<WhyFile> files,
+      List<String> servers,
+      Map<Instance, String> refusals,
+      String agentFault) {}
+
+  public WhyInstance {
+    steps = List.copyOf(steps);
+  }
+
+  /** One that its node does not announce. */
+  static WhyInstance unannounced(String name, String finding, String remedy) {
+    return new WhyInstance(name, List.of(new Step(Result.FAIL, false, "tag", finding, remedy)));
+  }
+
+  /** Follows an instance that a node announces. */
+  static WhyInstance of(Node node, ServiceRegistration service, Knowledge known) {
+    Instance instance = node.instance(service);
+    List<Step> steps = new ArrayList<>();
+    steps.add(condition(Result.OK, "tag", node.name() + " announces " + service, ""));
+    steps.add(ofNode(node, instance, known.snapshot));
+    if (node.status() == MemberStatus.ALIVE) {
+      steps.add(ofService(node, service, instance, known));
+    }
+    boolean isSeen = known.snapshot.subscription().sees(service.product(), service.service());
+    steps.add(ofProduct(service, isSeen, known.snapshot));
+    if (isSeen) {
+      addPlaces(steps, service, instance, known);
+    }
+    return new WhyInstance(service + " on " + node.name(), steps);
+  }
+
+  private static Step condition(Result result, String subject, String finding, String remedy) {
+    return new Step(result, false, subject, finding, remedy);
+  }
+
+  private static Step place(Result result, String subject, String finding, String remedy) {
+    return new Step(result, true, subject, finding, remedy);
+  }
+
+  private static Step ofNode(Node node, Instance instance, Snapshot snapshot) {
+    if (node.status() == MemberStatus.ALIVE) {
+      return condition(Result.OK, "node", node.name() + " is alive", "");
+    }
+    String status =
+        node.name()
+            + (node.status() == MemberStatus.FAILED
+                ? " has failed: the Serf agent of this node does not reach it"
+                : node.status() == MemberStatus.LEAVING ? " is leaving" : " has left the cluster");
+    boolean seesOthers =
+        snapshot.nodes().stream()
+            .anyMatch(
+                one -> one.status() == MemberStatus.ALIVE && !one.name().equals(snapshot.self()));
+    String remedy =
+        seesOthers
+            ? "look at its Serf agent, on " + node.name() + ": systemctl status serf"
+            : "this node sees no other: " + PassResult.CUT_OFF_REMEDY;
+    for (RetainedInstance one : snapshot.view().retained()) {
+      if (one.instance().equals(instance)) {
+        String until = one.until().truncatedTo(ChronoUnit.SECONDS).toString();
+        return condition(
+            Result.WARN,
+            "node",
+            "%s; the mass-loss guard keeps the instance until %s, as %s"
+                .formatted(status, until, one.cause().reason()),
+            remedy);
+      }
+    }
+    return condition(Result.FAIL, "node", status, remedy);
+  }
+
+  private static Step ofService(
+      Node node, ServiceRegistration service, Instance instance, Knowledge known) {
+    if (!service.down() && known.silent.contains(node.name())) {
+      return condition(
+          Result.WARN,
+          "service",
+          "nobody checks it: serf-handler does not answer on " + node.name(),
+          "see why, on " + node.name() + ": systemctl status serf-handler");
+    } else if (!service.down()) {
+      return condition(Result.OK, "service", service + " is in service", "");
+    }
+    String reason =
+        known
+            .reasons
+            .of(service.product(), service.service(), instance)
+            .orElse("it is in the tag down of its node, where no serf-handler says why");
+    Catalog catalog = known.snapshot.catalog();
+    boolean hasHealthy = !catalog.healthy(service.product(), service.service()).isEmpty();
+    if (service.isStandby() && hasHealthy) {
+      return condition(
+          Result.FAIL, "service", "it is a standby, and another instance is active; " + reason, "");
+    } else if (service.isStandby()) {
+      reason += "; no instance is active, and an active/standby service does not fail open";
+    } else if (service.starting()
+        && !hasHealthy
+        && known.snapshot.withFailed().instances(service.product(), service.service()).size() > 1) {
+      reason += "; it is excluded from fail-open, as it has never been healthy or has failed alone";
+    }
+    boolean isUsed = RotationCount.staysInUse(service, catalog);
+    return condition(
+        isUsed ? Result.WARN : Result.FAIL,
+        "service",
+        reason + (isUsed ? STAYS : ""),
+        remedy(node, service, reason));
+  }
+
+  private static String remedy(Node node, ServiceRegistration service, String reason) {
+    String there = ", on " + node.name() + ": ";
+    if (reason.startsWith("drained")) {
+      return "bring it back"
+          + there
+          + "serf-handler undrain "
+          + ServiceTags.withoutPort(service.toString());
+    } else if (reason.startsWith("set by hand")) {
+      return "remove it from the configuration of the Serf agent, and"
+          + there
+          + "serf tags -delete down";
+    }
+    return DownReasons.isPlanned(reason)
+        ? "wait some seconds"
+        : "see its checks" + there + "serf-handler checks";
+  }
+
+  private static Step ofProduct(ServiceRegistration service, boolean isSeen, Snapshot snapshot) {
+    String product = service.product();
+    if (isSeen) {
+      return condition(Result.OK, "product", "this node sees " + product, "");
+    }
+    String remedy =
+        "add %s to the tag products of this node, or to the setting products".formatted(product);
+    return condition(
+        Result.FAIL,
+        "product",
+        snapshot.subscription().observed().contains(product)
+            ? "this node only observes %s, and sees no service of it but public".formatted(product)
+            : "this node does not see the product " + product,
+        remedy);
+  }
+
+  private static void addPlaces(
+      List<Step> steps, ServiceRegistration service, Instance instance, Knowledge known) {
+    boolean isWanted =
+        known.snapshot.view().instances(service.product(), service.service()).contains(instance);
+    if (!isWanted && steps.stream().noneMatch(step -> step.result == Result.FAIL)) {
+      steps.add(
+          condition(Result.FAIL, "view", "this node leaves it out", "see: serf-handler doctor"));
+    }
+    for (WhyFile file : known.files) {
+      Step step = ofFile(file, instance, isWanted, known.agentFault);
+      if (step != null) {
+        steps.add(step);
+      }
+    }
+    if (!isWanted) {
+      return;
+    }
+    String refusal = known.refusals.get(instance);
+    if (refusal != null) {
+      steps.add(
+          place(
+              Result.WARN,
+              "this node",
+              "cannot connect to %s:%d: %s"
+                  .formatted(Addresses.text(instance.addr()), instance.port(), refusal),
+              "let it listen on all addresses, and open its port, on " + node(instance)));
+    }
+    if (service.weight() == 0) {
+      String tag = service.product() + "." + service.service() + ".weight";
+      boolean isTag =
+          known
+              .snapshot
+              .node(instance.node())
+              .filter(one -> one.tags().containsKey(tag))
+              .isPresent();
+      steps.add(
+          place(
+              Result.FAIL,
+              "load balancers",
+              "send it no requests: its weight is 0",
+              isTag
+                  ? "set another one in the tag " + tag
+                  : "its application has registered that; register it with other Weights"));
+    } else if (service.port() == 0 && known.files.stream().anyMatch(file -> !file.hasService())) {
+      steps.add(
+          place(
+              Result.WARN,
+              "load balancers",
+              "leave it out: it has no port",
+              "announce it as " + service + ":PORT"));
+    }
+    for (String server : known.servers) {
+      steps.add(
+          known.agentFault.isEmpty()
+              ? place(Result.OK, server, "answers with it", "")
+              : place(Result.FAIL, server, "does not answer", START));
+    }
+    if (!known.agentFault.isEmpty()) {
+      steps.add(condition(Result.WARN, "agent", known.agentFault, START));
+    }
+  }
+
+  private static String node(Instance instance) {
+    return instance.node() + ": ss -ltn 'sport = :%d'".formatted(instance.port());
+  }
+
+  /** Returns what a file does with an instance; null if it is right that it does not use it. */
+  private static @Nullable Step ofFile(
+      WhyFile file, Instance instance, boolean isWanted, String agentFault) {
+    if (!file.hasService()) {
+      return file.isNamed() && isWanted
+          ? place(Result.SKIP, file.name(), "does not show this service", "")
+          : null;
+    }
+    String reason = file.problem();
+    if (reason.isEmpty() && !file.isCurrent()) {
+      reason = agentFault.isEmpty() ? "it is updated within seconds" : "nothing updates it";
+    }
+    String remedy =
+        !agentFault.isEmpty()
+            ? START
+            : file.isCurrent()
+                ? "fix what the reason says; serf-handler tries again"
+                : "see what it should be: serf-handler render --dry-run";
+    String because = reason.isEmpty() ? "" : ": " + reason;
+    if (file.unused().isPresent()) {
+      Problem unused = file.unused().get().get(instance);
+      if (isWanted) {
+        return unused == null
+            ? place(Result.OK, HAPROXY, "uses it", "")
+            : place(
+                Result.FAIL,
+                HAPROXY,
+                unused.text() + because,
+                unused.remedy().isEmpty() ? remedy : unused.remedy());
+      }
+      return unused == null ? place(Result.FAIL, HAPROXY, "still uses it" + because, remedy) : null;
+    }
+    boolean isShown = file.shown().contains(instance);
+    if (file.isCurrent() && reason.isEmpty()) {
+      return isWanted ? place(Result.OK, file.name(), "shows it", "") : null;
+    } else if (file.isCurrent()) {
+      String verb = isWanted ? "may not use it yet" : "may still use it";
+      return place(Result.FAIL, "the program that reads " + file.name(), verb + because, remedy);
+    } else if (!isWanted) {
+      return isShown ? place(Result.FAIL, file.name(), "still shows it" + because, remedy) : null;
+    } else if (isShown) {
+      return place(Result.WARN, file.name(), "is out of date" + because, remedy);
+    }
+    String verb = file.isCertain() ? "does not show it" : "may not show it";
+    return place(Result.FAIL, file.name(), verb + because, remedy);
+  }
+
+  /** Returns whether the instance is used everywhere on this node. */
+  boolean isUsed() {
+    return worst() != Result.FAIL;
+  }
+
+  /** Returns the worst result. */
+  Result worst() {
+    return steps.stream().map(Step::result).max(Result::compareTo).orElse(Result.OK);
+  }
+
+  private Optional<Step> first(Result result, boolean isPlace) {
+    return steps.stream()
+        .filter(step -> step.result == result && step.isPlace == isPlace)
+        .findFirst();
+  }
+
+  /** Returns the step that the answer is about; empty if all is well. */
+  private Optional<Step> decisive() {
+    return first(Result.FAIL, true)
+        .or(() -> first(Result.FAIL, false))
+        .or(() -> first(Result.WARN, false))
+        .or(() -> first(Result.WARN, true));
+  }
+
+  /** Returns the steps that went wrong, which several instances may have in common. */
+  List<Step> faults() {
+    return steps.stream().filter(step -> step.result.compareTo(Result.WARN) >= 0).toList();
+  }
+
+  /** Returns the answer in one sentence without a full stop. */
+  String answer() {
+    return answer(name + " is");
+  }
+
+  /** Returns the same about several instances with the same faults: {@code A, B are}. */
+  String answer(String they) {
+    Optional<Step> end = first(Result.FAIL, false);
+    Optional<Step> place = first(Result.FAIL, true);
+    if (end.isPresent() && place.isPresent()) {
+      return "%s out of use (%s), but %s".formatted(they, end.get().finding, place.get().text());
+    } else if (end.isPresent()) {
+      return "%s not used: %s".formatted(they, end.get().finding);
+    } else if (place.isPresent()) {
+      boolean isUsedSomewhere =
+          steps.stream().anyMatch(step -> step.isPlace && USED.contains(step.result));
+      return "%s not used%s: %s"
+          .formatted(they, isUsedSomewhere ? " everywhere" : "", place.get().text());
+    }
+    return they + " used" + decisive().map(step -> ", but " + step.text()).orElse("");
+  }
+
+  /** Returns what mends it; may be empty. */
+  String remedy() {
+    return decisive().map(Step::remedy).orElse("");
+  }
+}

@@ -1,0 +1,132 @@
+package io.github.serfhandler.app.commands.service;
+
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.TagProblem;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.advice.Nearest;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * Why no node, or not this one, announces a service: its node cannot announce it yet, a tag is
+ * invalid, or a name is misspelt. A node that does not answer may have the service. Immutable.
+ *
+ * @param known tells where serf-handler runs, so that an answer is missing
+ * @param ask asks other nodes
+ * @param ownReason returns why this node does not announce a service; empty if it does not have it
+ */
+record WhyMissing(
+    Snapshot snapshot,
+    KnownNodes known,
+    Function<Set<String>, DownReasons> ask,
+    UnaryOperator<String> ownReason) {
+
+  /**
+   * Explains it.
+   *
+   * @param typed the name of the node; empty for any
+   */
+  WhyInstance explain(ServiceRegistration wanted, Optional<String> typed) {
+    String service = wanted.toString();
+    if (typed.isEmpty()) {
+      Set<String> alive =
+          snapshot.nodes().stream()
+              .filter(node -> node.status() == MemberStatus.ALIVE)
+              .map(Node::name)
+              .collect(Collectors.toCollection(TreeSet::new));
+      DownReasons answers = ask.apply(alive);
+      for (String node : alive) {
+        String reason = reason(answers, node, service);
+        if (!reason.isEmpty()) {
+          return on(node, service, reason);
+        }
+      }
+      Set<String> names = new TreeSet<>();
+      snapshot.nodes().forEach(node -> names.addAll(names(node)));
+      List<TagProblem> problems =
+          snapshot.catalog().problems().stream()
+              .filter(problem -> problem.value().contains(wanted.service()))
+              .toList();
+      alive.removeIf(node -> !isSilent(answers, node));
+      return WhyInstance.unannounced(
+          service,
+          "no node announces it"
+              + (alive.isEmpty() ? "" : ", but " + Names.of(alive) + " did not answer")
+              + hint(service, names, problems),
+          alive.isEmpty()
+              ? "see all services: serf-handler services"
+              : "see why they do not answer: serf-handler status");
+    }
+    Node node = snapshot.node(typed.get()).orElse(null);
+    if (node == null) {
+      List<String> names = snapshot.nodes().stream().map(Node::name).toList();
+      return WhyInstance.unannounced(
+          service + " on " + typed.get(),
+          "the Serf agent of this node knows no such node" + Nearest.hint(typed.get(), names),
+          "see all nodes: serf-handler nodes");
+    }
+    String name = node.name();
+    boolean isSelf = name.equals(snapshot.self());
+    DownReasons answers = isSelf ? DownReasons.NONE : ask.apply(Set.of(name));
+    String reason = isSelf ? ownReason.apply(service) : reason(answers, name, service);
+    String finding =
+        name
+            + " does not announce it"
+            + (isSilent(answers, name) ? ", and its serf-handler did not answer" : "")
+            + hint(service, names(node), node.problems());
+    return on(name, service, reason.isEmpty() ? finding : reason);
+  }
+
+  /** Returns whether serf-handler has not answered on a node where it may run. */
+  private boolean isSilent(DownReasons answers, String node) {
+    return !node.equals(snapshot.self())
+        && !answers.byNode().containsKey(node)
+        && (known.hasHandler(node) || !known.nodes().containsKey(node));
+  }
+
+  private static WhyInstance on(String node, String service, String finding) {
+    return WhyInstance.unannounced(
+        service + " on " + node, finding, "see its services, on " + node + ": serf-handler checks");
+  }
+
+  /** Returns why a node does not announce a service that it has; empty if it has not said so. */
+  private static String reason(DownReasons answers, String node, String service) {
+    return answers.byNode().getOrDefault(node, Map.of()).entrySet().stream()
+        .filter(
+            one ->
+                one.getKey().equals(service)
+                    || ServiceTags.withoutPort(one.getKey()).equals(service))
+        .map(Map.Entry::getValue)
+        .findFirst()
+        .orElse("");
+  }
+
+  private static Set<String> names(Node node) {
+    return node.services().stream().map(Object::toString).collect(Collectors.toSet());
+  }
+
+  /** Returns the nearest name, or an invalid tag. */
+  private static String hint(String service, Set<String> names, List<TagProblem> problems) {
+    String name = ServiceTags.withoutPort(service);
+    List<String> others =
+        names.stream().filter(one -> ServiceTags.withoutPort(one).equals(name)).toList();
+    if (!others.isEmpty()) {
+      return " at this port, but " + String.join(", ", others);
+    } else if (!problems.isEmpty()) {
+      return "; invalid tag: " + problems.get(0).message();
+    }
+    return Nearest.hint(name, names.stream().map(ServiceTags::withoutPort).distinct().toList());
+  }
+}

@@ -1,0 +1,281 @@
+package io.github.serfhandler.app.settings.validation;
+
+import io.github.serfhandler.app.settings.FileSetting;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.validation.Rule;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.source.ValueFormat;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Finds settings whose files and directories get in each other's way. The table {@link Harm} has
+ * all pairs that do harm; any other is fine. Symbolic links and {@code ..} are followed.
+ *
+ * <p>For example, {@code watch.dir} is a git checkout and {@code conf_dir} a directory in it: then
+ * the files that serf-handler writes are published as configuration.
+ *
+ * @param faults pairs with which a file would be lost; nothing may start with them
+ * @param warnings pairs that do something else than their user expects
+ */
+public record PathOverlaps(List<String> faults, List<String> warnings) {
+  /** What serf-handler does at a path. */
+  private enum Use {
+    /** A file of {@code files.render}. */
+    RENDERED,
+    /** Another file or socket that a setting names and serf-handler writes. */
+    WRITTEN,
+    /** A file that it always writes, as {@code services.json}. */
+    USUAL,
+    /** A file that it reads. One of {@code files.render} may write it for another setting. */
+    READ,
+    /** A template that would be replaced by its own result. */
+    REPLACED,
+    /** {@code conf_dir}, with {@code PRODUCT/KEY.json} for each key. */
+    KEPT,
+    /** The directory of its own state. */
+    STATE,
+    /** {@code watch.dir}, of which it publishes each {@code PRODUCT/KEY.json} or {@code .yml}. */
+    FOLLOWED,
+    /** {@code services_dir}, of which it reads each {@code .json}. */
+    DEFINITIONS
+  }
+
+  /** How one path lies to another. */
+  private enum Place {
+    SAME,
+    WITHIN,
+    /** It has the place of the directory of a product. */
+    PRODUCT,
+    /** It has the place of the file of a key. */
+    KEY,
+    /** It is a JSON file directly in the other one. */
+    JSON;
+
+    /** Returns the name of the product or key, or any text; empty if it does not lie so. */
+    Optional<String> of(Path path, Path other) {
+      Path parent = path.getParent();
+      String name = String.valueOf(path.getFileName());
+      boolean isChild = parent != null && parent.equals(other);
+      return switch (this) {
+        case SAME -> Optional.of("").filter(any -> path.equals(other));
+        case WITHIN -> Optional.of("").filter(any -> path.startsWith(other));
+        case PRODUCT -> Optional.of(name).filter(any -> isChild && NameRules.isLegal(name));
+        case JSON -> Optional.of("").filter(any -> isChild && name.endsWith(".json"));
+        case KEY -> {
+          int dot = Math.max(0, name.lastIndexOf('.'));
+          yield parent != null && ValueFormat.ENDINGS.containsKey(name.substring(dot))
+              ? PRODUCT
+                  .of(parent, other)
+                  .filter(product -> NameRules.isLegal(name.substring(0, dot)))
+                  .map(product -> product + "/" + name.substring(0, dot))
+              : Optional.empty();
+        }
+      };
+    }
+  }
+
+  /** The pairs that do harm. In a text, {@code %s} is the other setting, then the name of a key. */
+  @SuppressWarnings("ImmutableEnumChecker") // The sets are made by Set.of.
+  private enum Harm {
+    TWO_WRITERS(
+        Set.of(Use.RENDERED, Use.WRITTEN),
+        Place.SAME,
+        Set.of(Use.RENDERED, Use.WRITTEN, Use.USUAL),
+        /* isFault= */ true,
+        "is written for %s as well; use another path"),
+    LOST_INPUT(
+        Set.of(Use.WRITTEN),
+        Place.SAME,
+        Set.of(Use.READ),
+        /* isFault= */ true,
+        "is the file of %s, which would be lost; use another path"),
+    LOST_TEMPLATE(
+        Set.of(Use.RENDERED),
+        Place.SAME,
+        Set.of(Use.REPLACED),
+        /* isFault= */ true,
+        "would replace its own template; use another path"),
+    IN_STATE(
+        Set.of(Use.RENDERED, Use.WRITTEN, Use.FOLLOWED),
+        Place.WITHIN,
+        Set.of(Use.STATE),
+        /* isFault= */ false,
+        "is in the directory .serf-handler of %s, which is only for serf-handler itself; use another path"),
+    LOST_FILES(
+        Set.of(Use.FOLLOWED),
+        Place.SAME,
+        Set.of(Use.KEPT),
+        /* isFault= */ true,
+        "is %s as well, whose files serf-handler writes; follow another directory"),
+    WRITTEN_KEY(
+        Set.of(Use.RENDERED, Use.WRITTEN),
+        Place.KEY,
+        Set.of(Use.KEPT),
+        /* isFault= */ false,
+        "is the place in %s of the configuration %s; if that is published, one replaces the other. Use another path"),
+    FOLLOWED_PRODUCT(
+        Set.of(Use.FOLLOWED),
+        Place.PRODUCT,
+        Set.of(Use.KEPT),
+        /* isFault= */ false,
+        "is in %s, where serf-handler writes the configuration of the product %s; follow another directory"),
+    PUBLISHED_FILE(
+        Set.of(Use.RENDERED, Use.WRITTEN, Use.READ),
+        Place.KEY,
+        Set.of(Use.FOLLOWED),
+        /* isFault= */ false,
+        "is in %s, so that it is published as the configuration %s; use another directory"),
+    PUBLISHED_FILES(
+        Set.of(Use.KEPT, Use.DEFINITIONS),
+        Place.PRODUCT,
+        Set.of(Use.FOLLOWED),
+        /* isFault= */ false,
+        "is in %s, so that its files are published as configuration of the product %s; use another directory"),
+    MIXED_SERVICES(
+        Set.of(Use.DEFINITIONS),
+        Place.SAME,
+        Set.of(Use.KEPT, Use.FOLLOWED),
+        /* isFault= */ false,
+        "is %s as well, whose files are no definitions of services; use another directory"),
+    READ_AS_SERVICES(
+        Set.of(Use.RENDERED),
+        Place.JSON,
+        Set.of(Use.DEFINITIONS),
+        /* isFault= */ false,
+        "is in %s, so that it is read as a definition of services; use another path");
+
+    final Set<Use> uses;
+    final Place place;
+    final Set<Use> others;
+    final boolean isFault;
+    final String text;
+
+    Harm(Set<Use> uses, Place place, Set<Use> others, boolean isFault, String text) {
+      this.uses = uses;
+      this.place = place;
+      this.others = others;
+      this.isFault = isFault;
+      this.text = text;
+    }
+
+    boolean isBetween(Used one, Used other) {
+      return uses.contains(one.use) && others.contains(other.use);
+    }
+  }
+
+  /** A path of a setting, without links; {@code typed} is for messages. */
+  private record Used(Setting<?> setting, String typed, Path path, Use use) {}
+
+  public PathOverlaps {
+    faults = List.copyOf(faults);
+    warnings = List.copyOf(warnings);
+  }
+
+  /**
+   * Compares all paths of the settings.
+   *
+   * @param files the files to write
+   * @param followed the directory that is followed; empty for none
+   */
+  public static PathOverlaps of(Settings settings, List<FileSpec> files, Optional<Path> followed) {
+    List<Used> all = new ArrayList<>();
+    followed.ifPresent(path -> add(all, SettingsTable.WATCH_DIR, path, Use.FOLLOWED));
+    for (FileSpec file : files) {
+      add(
+          all,
+          file.isPlain() ? SettingsTable.FILES_DEFAULTS : SettingsTable.FILES_RENDER,
+          file.path(),
+          file.isPlain() ? Use.USUAL : Use.RENDERED);
+    }
+    for (Setting<Path> written : List.of(SettingsTable.METRICS_FILE, SettingsTable.API_SOCKET)) {
+      settings.get(written).ifPresent(path -> add(all, written, path, Use.WRITTEN));
+    }
+    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    add(all, SettingsTable.CONF_DIR, confDir, Use.KEPT);
+    add(all, SettingsTable.CONF_DIR, confDir.resolve(StateFile.FOLDER), Use.STATE);
+    settings
+        .get(SettingsTable.SERVICES_DIR)
+        .ifPresent(path -> add(all, SettingsTable.SERVICES_DIR, path, Use.DEFINITIONS));
+    for (Setting<?> setting : SettingsTable.ALL) {
+      if (settings.get(setting).orElse(null) instanceof Path path
+          && setting.type().placeholder().equals("FILE")
+          && !setting.equals(SettingsTable.METRICS_FILE)) {
+        add(all, setting, path, Use.READ);
+      }
+    }
+    for (FileSetting file : settings.value(SettingsTable.FILES_RENDER)) {
+      Path output = real(file.path(settings));
+      for (Path input : file.inputs()) {
+        boolean isOwn = real(input).equals(output);
+        add(all, SettingsTable.FILES_RENDER, input, isOwn ? Use.REPLACED : Use.READ);
+      }
+    }
+    for (Rule rule : settings.value(SettingsTable.CONFIG_RULES)) {
+      rule.schema()
+          .ifPresent(schema -> add(all, SettingsTable.CONFIG_RULES, schema.file(), Use.READ));
+    }
+    settings
+        .value(SettingsTable.HANDLERS_JARS)
+        .forEach(path -> add(all, SettingsTable.HANDLERS_JARS, path, Use.READ));
+    return compare(settings, all);
+  }
+
+  private static void add(List<Used> all, Setting<?> setting, Path typed, Use use) {
+    Path path = real(typed);
+    if (!path.startsWith("/dev") && !path.startsWith("/proc")) { // No file, or one of its own.
+      all.add(new Used(setting, SafeText.escape(typed.toString()), path, use));
+    }
+  }
+
+  private static PathOverlaps compare(Settings settings, List<Used> all) {
+    List<String> faults = new ArrayList<>();
+    List<String> warnings = new ArrayList<>();
+    for (Harm harm : Harm.values()) {
+      for (int i = 0; i < all.size(); i++) {
+        Used one = all.get(i);
+        for (int j = 0; j < all.size(); j++) {
+          Used other = all.get(j);
+          boolean isCounted = j < i && harm.isBetween(other, one);
+          if (i != j && !isCounted && harm.isBetween(one, other)) {
+            harm.place
+                .of(one.path, other.path)
+                .map(name -> message(settings, harm, one, other, name))
+                .ifPresent((harm.isFault ? faults : warnings)::add);
+          }
+        }
+      }
+    }
+    return new PathOverlaps(faults, warnings);
+  }
+
+  private static String message(Settings settings, Harm harm, Used one, Used other, String name) {
+    String text = harm.text.formatted(other.setting, name);
+    return "%s: %s: %s %s".formatted(settings.origin(one.setting), one.setting, one.typed, text);
+  }
+
+  /** Returns a path without links, also if its last parts do not exist. */
+  static Path real(Path path) {
+    Path absolute = path.toAbsolutePath();
+    Path real = absolute.getRoot();
+    for (Path name : absolute) {
+      Path next = real.resolve(name).normalize();
+      try {
+        real = Files.exists(next) ? next.toRealPath() : next;
+      } catch (IOException e) {
+        real = next; // It is being removed, or this user may not see it.
+      }
+    }
+    return real;
+  }
+}

@@ -1,0 +1,93 @@
+package io.github.serfhandler.app.settings.validation;
+
+import io.github.serfhandler.app.settings.Origin;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Finds settings of {@code agent} that do nothing, because another one is missing. Stateless. */
+public final class UnusedSettings {
+  /**
+   * Settings that need one of others.
+   *
+   * @param without what is missing then
+   */
+  private record Need(List<Setting<?>> settings, List<Setting<?>> others, String without) {}
+
+  /**
+   * A switch that is off is left out: somebody may turn it on again. {@code peer.secret} also
+   * serves nodes that only fetch.
+   */
+  private static final List<Need> NEEDS =
+      List.of(
+          new Need(
+              List.of(SettingsTable.WATCH_DELETES, SettingsTable.WATCH_ROLLING),
+              List.of(
+                  SettingsTable.ETCD_ENDPOINTS, SettingsTable.WATCH_DIR, SettingsTable.WATCH_STORE),
+              "no store is followed"),
+          new Need(
+              List.of(SettingsTable.WATCH_KEYS, SettingsTable.WATCH_VALUES),
+              List.of(SettingsTable.ETCD_ENDPOINTS, SettingsTable.WATCH_STORE),
+              "neither etcd nor a store of your own is followed"),
+          new Need(
+              List.of(SettingsTable.WATCH_OPTIONS),
+              List.of(SettingsTable.WATCH_STORE),
+              "no store of your own is followed"),
+          new Need(
+              List.of(
+                  SettingsTable.ETCD_USER,
+                  SettingsTable.ETCD_CA_FILE,
+                  SettingsTable.ETCD_CERT_FILE),
+              List.of(SettingsTable.ETCD_ENDPOINTS),
+              "no etcd is followed"),
+          new Need(
+              List.of(SettingsTable.CONFIG_FLEET),
+              List.of(
+                  SettingsTable.CONFIG_TRUSTED,
+                  SettingsTable.SIGNING_KEY_FILE,
+                  SettingsTable.API_LISTEN,
+                  SettingsTable.API_SOCKET),
+              "no configuration is signed and no dashboard shows it"),
+          new Need(
+              List.of(
+                  SettingsTable.API_TOKEN,
+                  SettingsTable.API_CERT_FILE,
+                  SettingsTable.API_NAMES,
+                  SettingsTable.API_KV),
+              List.of(SettingsTable.API_LISTEN, SettingsTable.API_SOCKET),
+              "there is no HTTP API"),
+          new Need(
+              List.of(SettingsTable.DNS_DOMAIN, SettingsTable.DNS_TTL, SettingsTable.DNS_NODE_TTL),
+              List.of(SettingsTable.DNS_LISTEN),
+              "there is no DNS server"));
+
+  private UnusedSettings() {}
+
+  /** Returns one line for each group of settings without effect. */
+  public static List<String> of(Settings settings) {
+    List<String> found = new ArrayList<>();
+    for (Need need : NEEDS) {
+      List<Setting<?>> unused =
+          need.settings.stream()
+              .filter(setting -> settings.origin(setting).source() != Origin.Source.DEFAULT)
+              .toList();
+      if (!unused.isEmpty()
+          && need.others.stream().allMatch(other -> settings.text(other).matches("-?"))) {
+        found.add(
+            "%s: %s: without effect, because %s; set %s, or remove it"
+                .formatted(
+                    settings.origin(unused.get(0)),
+                    unused.stream().map(Setting::key).collect(Collectors.joining(", ")),
+                    need.without,
+                    need.others.stream()
+                        .map(Setting::key)
+                        .collect(Collectors.joining(", "))
+                        .replaceFirst(", ([^,]*)$", " or $1")));
+      }
+    }
+    return found;
+  }
+}

@@ -1,0 +1,196 @@
+package io.github.serfhandler.app.commands.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.GuardSettings;
+import io.github.serfhandler.catalog.GuardState;
+import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.MassLossGuard;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.service.DownReasons;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Tests the output of {@code services} and {@code nodes}. */
+class CatalogCommandsTest {
+  private static final Instant NOW = Instant.parse("2026-11-23T15:00:00Z");
+
+  private static final List<Member> MEMBERS =
+      List.of(
+          new Member(
+              "test10",
+              address(10),
+              7946,
+              Map.of("svc", "product1/web:80,product2/public:90", "down", "product1/web"),
+              MemberStatus.ALIVE),
+          member("test2", 2, MemberStatus.FAILED, "svc", "product1/web:80"),
+          member("te\nst3", 3, MemberStatus.LEFT, "svc", "product1/web:80,product1/x:y"),
+          member("bare", 4, MemberStatus.ALIVE, "role", "web:mysql"),
+          member("lost", 0, MemberStatus.ALIVE, "svc", "product1/web:80"));
+
+  @Test
+  void showsWhatApplicationsHaveRegisteredAsJson() {
+    ServiceMetadata labels = new ServiceMetadata(List.of("canary"), Map.of("version", "3"));
+    Catalog members = Catalog.of(List.of(member("a", 1, MemberStatus.ALIVE, "svc", "p/web:80")));
+    Node node = members.nodes().get(0).with(one -> one.with(new InstanceMetadata(labels)));
+    Catalog catalog = members.with(List.of(node));
+    Rows table =
+        CatalogCommands.table(
+            CatalogCommands.rows(catalog, GuardState.EMPTY, NOW), catalog, DownReasons.NONE, true);
+    assertThat(table.json().compact())
+        .contains("\"labels\":[\"canary\"]", "\"meta\":{\"version\":\"3\"}");
+  }
+
+  @Test
+  void printsEveryInstanceWithTheStateOfItsNode() {
+    assertThat(
+            printed(
+                CatalogCommands.table(
+                    CatalogCommands.rows(Catalog.of(MEMBERS), GuardState.EMPTY, NOW),
+                    Catalog.of(MEMBERS),
+                    DownReasons.NONE,
+                    false)))
+        .isEqualTo(
+            """
+            PRODUCT    SERVICE   NODE      ADDR        PORT   STATUS   REASON
+            product1   web       te\\nst3   10.0.0.3    80     left     -
+            product1   web       test2     10.0.0.2    80     failed   -
+            product1   web       test10    10.0.0.10   80     down     no answer from test10; see "serf-handler checks" there
+            product2   public    test10    10.0.0.10   90     alive    -
+            """);
+  }
+
+  @Test
+  void printsTheServicesAsJson() {
+    List<CatalogCommands.Row> rows =
+        CatalogCommands.rows(Catalog.of(MEMBERS), GuardState.EMPTY, NOW);
+    assertThat(
+            CatalogCommands.table(rows.subList(3, 4), Catalog.of(MEMBERS), DownReasons.NONE, false)
+                .json()
+                .indented())
+        .isEqualTo(
+            """
+            [
+                {
+                    "addr": "10.0.0.10",
+                    "node": "test10",
+                    "port": 90,
+                    "product": "product2",
+                    "service": "public",
+                    "status": "alive"
+                }
+            ]\
+            """);
+  }
+
+  @Test
+  void tellsThatTheLastInstancesStayInUse() {
+    Map<String, String> tags = Map.of("svc", "p/web:80", "down", "p/web:80");
+    Catalog catalog =
+        Catalog.of(
+            List.of(
+                new Member("a", address(1), 7946, tags, MemberStatus.ALIVE),
+                new Member("b", address(2), 7946, tags, MemberStatus.ALIVE)));
+    Map<String, String> drained = Map.of("p/web:80", "drained since noon");
+    DownReasons reasons = new DownReasons(Map.of("a", drained, "b", drained));
+    assertThat(
+            printed(
+                CatalogCommands.table(
+                    CatalogCommands.rows(catalog, GuardState.EMPTY, NOW), catalog, reasons, false)))
+        .contains(
+            "down     drained since noon; it stays in use, as all others are out of service, too");
+  }
+
+  @Test
+  void marksHeldInstances() {
+    List<Member> before =
+        List.of(
+            member("a", 1, MemberStatus.ALIVE, "svc", "p/web:80"),
+            member("b", 2, MemberStatus.ALIVE, "svc", "p/web:80"));
+    List<Member> after =
+        List.of(
+            member("a", 1, MemberStatus.FAILED, "svc", "p/web:80"),
+            member("b", 2, MemberStatus.FAILED, "svc", "p/web:80"));
+    MassLossGuard guard = new MassLossGuard(GuardSettings.DEFAULT, GuardState.EMPTY);
+    ProductSubscription subscription = ProductSubscription.of(List.of("p"), List.of());
+    guard.pass(Catalog.of(before), subscription, NOW);
+    guard.pass(Catalog.of(after), subscription, NOW.plusSeconds(1));
+    assertThat(CatalogCommands.rows(Catalog.of(after), guard.state(), NOW))
+        .extracting(CatalogCommands.Row::status)
+        .containsExactly("held", "held");
+    assertThat(CatalogCommands.rows(Catalog.of(before), guard.state(), NOW))
+        .extracting(CatalogCommands.Row::status)
+        .containsExactly("alive", "alive");
+    assertThat(CatalogCommands.rows(Catalog.of(after.subList(0, 1)), guard.state(), NOW))
+        .extracting(CatalogCommands.Row::toString)
+        .containsExactly("p/web a 10.0.0.1 80 held", "p/web b 10.0.0.2 80 held");
+    assertThat(CatalogCommands.rows(Catalog.of(after), guard.state(), NOW.plusSeconds(60)))
+        .extracting(CatalogCommands.Row::status)
+        .containsExactly("failed", "failed");
+  }
+
+  @Test
+  void printsNodesWithTheirTags() {
+    assertThat(
+            printed(CatalogCommands.nodes(Catalog.of(MEMBERS), false)).lines().map(String::strip))
+        .satisfiesExactly(
+            line ->
+                assertThat(line)
+                    .matches("NAME +ADDR +STATUS +ROLES +PRODUCTS +SERVICES +DOWN +PROBLEMS"),
+            line -> assertThat(line).matches("bare +10.0.0.4 +alive +web:mysql +- +0 +0 +0"),
+            line -> assertThat(line).matches("lost +- +alive +- +- +0 +0 +1"),
+            line -> assertThat(line).matches("te\\\\nst3 +10.0.0.3 +left +- +- +1 +0 +1"),
+            line -> assertThat(line).matches("test2 +10.0.0.2 +failed +- +- +1 +0 +0"),
+            line -> assertThat(line).matches("test10 +10.0.0.10 +alive +- +- +2 +1 +0"));
+  }
+
+  @Test
+  void printsNodesAsJsonWithTheirProblems() {
+    Member member = member("n", 3, MemberStatus.ALIVE, "svc", "product1/web:80,product1/x:y");
+    assertThat(CatalogCommands.nodes(Catalog.of(List.of(member)), true).json().compact())
+        .startsWith(
+            """
+            [{"addr":"10.0.0.3","down":[],"name":"n","problems":[{"reason":\
+            """)
+        .endsWith(
+            """
+            "tag":"svc","value":"product1/x:y"}],"products":[],"roles":[],\
+            "services":["product1/web:80"],"status":"alive"}]\
+            """);
+  }
+
+  private static Member member(
+      String name, int host, MemberStatus status, String tag, String value) {
+    return new Member(name, address(host), 7946, Map.of(tag, value), status);
+  }
+
+  private static @Nullable InetAddress address(int host) {
+    try {
+      return host == 0 ? null : InetAddress.getByAddress(new byte[] {10, 0, 0, (byte) host});
+    } catch (UnknownHostException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private static String printed(Rows rows) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    PrintStream output = new PrintStream(bytes, false, StandardCharsets.UTF_8);
+    rows.printTable(output);
+    output.flush();
+    return bytes.toString(StandardCharsets.UTF_8);
+  }
+}

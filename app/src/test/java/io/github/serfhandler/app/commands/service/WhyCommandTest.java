@@ -1,0 +1,289 @@
+package io.github.serfhandler.app.commands.service;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.app.commands.AgentLock;
+import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.app.wiring.CommandRoutes;
+import io.github.serfhandler.app.wiring.Wiring;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.testkit.FakeAgent;
+import io.github.serfhandler.testkit.FakeMember;
+import io.github.serfhandler.testkit.Records;
+import io.github.serfhandler.util.http.HttpServer;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs {@code why} on a node that uses the services of two others. */
+class WhyCommandTest {
+  @TempDir private Path conf;
+  private FakeAgent agent;
+  private ServerSocket web;
+
+  @BeforeEach
+  void start() throws IOException {
+    web = new ServerSocket(0);
+    agent = FakeAgent.start();
+    members("shop/web:80");
+    answer("fake", "web1", "web2", "bad");
+  }
+
+  /** Lets serf-handler answer on these nodes that none of their services is out of service. */
+  private void answer(String... nodes) {
+    agent.on(
+        "query",
+        exchange -> {
+          exchange.reply();
+          for (String node : nodes) {
+            exchange.reply(Records.response(node, "{}".getBytes(UTF_8)));
+          }
+          exchange.reply(Records.done());
+        });
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    web.close();
+    agent.close();
+  }
+
+  private void members(String web2) {
+    agent.members(
+        FakeMember.named("fake").withTag("products", "shop"),
+        FakeMember.named("web1").withAddr("127.0.0.2").withTag("svc", port("shop/web:80")),
+        FakeMember.named("web2").withAddr("127.0.0.3").withTag("svc", port(web2)),
+        FakeMember.named("bad").withTag("svc", "shop/api:99999"),
+        FakeMember.named("gone").withTag("svc", "shop/db:1").withStatus("failed"));
+  }
+
+  /** Clients can connect to port 80 of these texts, which is another one. */
+  private String port(String text) {
+    return text.replace(":80", ":" + web.getLocalPort());
+  }
+
+  private Run run(String command) {
+    String files = " --file=nginx=" + conf.resolve("web.conf") + " --conf-dir=" + conf;
+    return Run.of((port(command) + files + " --rpc-addr=" + agent.rpcAddr()).split(" "));
+  }
+
+  private String out(String command, int status) {
+    Run run = run(command);
+    assertThat(run.status()).as(run.toString()).isEqualTo(status);
+    assertThat(run.err()).isEmpty();
+    return run.out().replace(":" + web.getLocalPort(), ":80");
+  }
+
+  @Test
+  void findsAServiceByTheNameThatItHasRegistered() {
+    members("shop/" + NameRules.legalFor("a:b") + ":80");
+    assertThat(run("why shop/a:b").out()).contains("web2 announces shop/a-b-");
+  }
+
+  @Test
+  void showsTheWayOfAnInstance() throws Exception {
+    assertThat(run("members").status()).isZero();
+    try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false)) {
+      assertThat(lock).isNotNull();
+      assertThat(out("why shop/web web1", 0))
+          .isEqualTo(
+              """
+              shop/web:80 on web1 is used
+                ok    web1 announces shop/web:80
+                ok    web1 is alive
+                ok    shop/web:80 is in service
+                ok    this node sees shop
+                ok    used by services.json, services.yml, fakedhosts.txt, CONF/web.conf
+              """
+                  .replace("CONF", conf.toString()));
+      assertThat(out("why web:80", 0))
+          .isEqualTo(
+              """
+              shop/web:80: 2 of 2 in use on this node
+
+              used: shop/web:80 on web1, shop/web:80 on web2
+              """);
+      assertThat(out("why shop/web web1 --format=json", 0))
+          .contains(
+              "\"instance\": \"shop/web:80 on web1\"", "\"used\": true", "\"result\": \"ok\"");
+    }
+  }
+
+  /** Without an agent, the files keep the old port. */
+  @Test
+  void findsFilesThatDoNotFollow() throws IOException {
+    assertThat(run("members").status()).isZero();
+    members("shop/web:81");
+    assertThat(out("why shop/web web2", 1))
+        .startsWith("shop/web:81 on web2 is not used")
+        .contains(
+            "fail  " + conf + "/web.conf does not show it: nothing updates it",
+            "warn  no serf-handler agent runs with the directory " + conf,
+            "Start it: systemctl start serf-handler\n");
+    Files.delete(conf.resolve("web.conf"));
+    assertThat(out("why shop/web", 1))
+        .startsWith("shop/web: 0 of 2 in use on this node\n\nshop/web:80 on web1 ");
+  }
+
+  /** As on a full disk, where the status file keeps its last text. */
+  @Test
+  void tellsWhatTheAgentKnowsNowAndNotWhatItsFileSays() throws Exception {
+    assertThat(run("members").status()).isZero();
+    members("shop/web:81");
+    String status =
+        """
+        {"groups": [{"problem": "", "files": [{"path": "%s", "reason": "%s"}]}]}
+        """;
+    Path file = conf.resolve("web.conf");
+    Files.writeString(conf.resolve(".serf-handler/files.json"), status.formatted(file, "old news"));
+    LocalServices services = new LocalServices(Clock.systemUTC());
+    services.open(Wiring.store(notice -> {}), conf);
+    services.adopt(new ServiceTags(Map.of()));
+    Path socket = conf.resolve("api.sock");
+    String why = "why shop/web web2 --api-socket=" + socket;
+    try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false)) {
+      assertThat(lock).isNotNull();
+      try (HttpServer earlier = server(socket)) {
+        earlier.openSocket();
+        assertThat(out(why, 1)).as("an earlier version has no such route").contains("old news");
+        assertThat(earlier.requests()).isEqualTo(1);
+      }
+      try (HttpServer server = server(socket)) {
+        CommandRoutes.add(server, services, name -> status.formatted(file, "no space left"));
+        server.openSocket();
+        assertThat(out(why, 1)).contains("no space left").doesNotContain("old news");
+      }
+    }
+  }
+
+  private static HttpServer server(Path socket) {
+    InetSocketAddress port = new InetSocketAddress("127.0.0.1", 0);
+    return new HttpServer(
+            new HttpServer.Options(port, Optional.empty(), 1000), System.getLogger("test"))
+        .socket(socket, List.of());
+  }
+
+  @Test
+  void findsWhatNobodyAnnounces() {
+    assertThat(out("why shop/wbe", 1))
+        .startsWith("shop/wbe is not used: no node announces it; did you mean shop/web?\n")
+        .endsWith("See all services: serf-handler services\n");
+    assertThat(out("why shop/web:81", 1)).contains("at this port, but shop/web:80\n");
+    assertThat(out("why shop/api", 1)).contains("no node announces it; invalid tag: node \"bad\"");
+    assertThat(out("why shop/web bad", 1)).contains("bad does not announce it; invalid tag: ");
+    assertThat(out("why shop/web web3", 1)).contains("no such node; did you mean web1?");
+    assertThat(out("why shop/db", 1)).contains("gone has failed");
+  }
+
+  @Test
+  void tellsThatNobodyChecksAServiceWhereSerfHandlerHasEnded() throws IOException {
+    assertThat(run("members").status()).isZero();
+    answer("fake", "web1");
+    assertThat(out("why shop/web web2", 0))
+        .doesNotContain("nobody checks"); // Only Serf runs there.
+    Files.writeString(
+        conf.resolve(".serf-handler/nodes.json"),
+        """
+        {"self": "fake", "address": "", "nodes": {"web2": {"address": "127.0.0.3:7946",
+         "status": "alive", "listed": true, "since": 0, "handler": true}}}
+        """);
+    assertThat(out("why shop/web web2", 0))
+        .startsWith(
+            "shop/web:80 on web2 is used, but nobody checks it: serf-handler does not answer")
+        .endsWith("See why, on web2: systemctl status serf-handler\n");
+    answer("web2");
+    assertThat(out("why shop/web web2", 0)).doesNotContain("nobody checks");
+  }
+
+  @Test
+  void countsAsServicesDoesAndNoRenamedNode() {
+    FakeMember web =
+        FakeMember.named("web1").withAddr("127.0.0.2").withTag("svc", port("shop/web:80"));
+    agent.members(
+        FakeMember.named("fake").withTag("products", "shop"),
+        web,
+        FakeMember.named("old")
+            .withAddr("127.0.0.2")
+            .withTag("svc", "shop/web:1")
+            .withStatus("failed"),
+        FakeMember.named("web2")
+            .withAddr("127.0.0.3")
+            .withTag("svc", "shop/web:1")
+            .withStatus("failed"));
+    assertThat(run("members").status()).isZero();
+    assertThat(out("why shop/web", 1)).startsWith("shop/web: 1 of 2 in use on this node\n");
+    Run services = Run.of("services", "--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr());
+    assertThat(services.err()).isEqualTo("shop/web: 1 of 2 in use\n");
+    assertThat(services.out().lines()).hasSize(4);
+  }
+
+  @Test
+  void takesNoSilenceForNo() {
+    answer("fake", "web1", "bad");
+    assertThat(out("why shop/wbe", 1))
+        .startsWith(
+            "shop/wbe is not used: no node announces it, but web2 did not answer; did you mean"
+                + " shop/web?\n")
+        .endsWith("See why they do not answer: serf-handler status\n");
+    assertThat(out("why shop/wbe web2", 1))
+        .contains("web2 does not announce it, and its serf-handler did not answer; did you mean");
+  }
+
+  @Test
+  void rejectsWhatIsNoService() {
+    run("why shop/a:b").assertFailed(2, "shop/a:b", "write for example shop/web:8080");
+    run("why web1").assertFailed(2, "web1 is a node", "serf-handler why shop/web web1");
+    agent.close();
+    run("why shop/web").assertFailed(1, "cannot reach the Serf agent at ");
+  }
+
+  @Test
+  void beginsWithOtherUsersThatDoNotReachItAsServicesEnds() throws IOException {
+    assertThat(run("members").status()).isZero();
+    String known =
+        """
+        {"address": "127.0.0.3:7946", "status": "alive", "listed": true, "since": 0, "handler": true}
+        """;
+    Files.writeString(
+        conf.resolve(".serf-handler/nodes.json"),
+        "{\"self\": \"fake\", \"address\": \"\", \"nodes\": {\"web2\": %s}}".formatted(known));
+    String uses =
+        "{\"uses\": [[\"shop/web\", \"nginx\", 2, 1, \"\", {\"no answer\": [\"web1\"]}]]}";
+    agent.on(
+        "query",
+        exchange -> {
+          exchange.reply();
+          exchange.reply(Records.response("web2", uses.getBytes(UTF_8)));
+          exchange.reply(Records.done());
+        });
+    String line =
+        "warning: web2: nginx reaches 1 of 2 instances of shop/web: web1: no answer; open";
+    assertThat(out("why shop/web web1", 0)).startsWith(line);
+    assertThat(out("why shop/web web2", 0)).doesNotContain(line);
+    String[] options = {"--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr()};
+    assertThat(Run.of("services", "shop/web", options[0], options[1]).err()).startsWith(line);
+    assertThat(Run.of("services", "shop/db", options[0], options[1]).err()).doesNotContain(line);
+  }
+
+  @Test
+  void connectsOnlyToWhatThisNodeIsMeantToReach() throws IOException {
+    assertThat(run("members").status()).isZero();
+    web.close();
+    assertThat(out("why shop/web web1", 0)).contains("cannot connect to");
+    Path settings = Files.writeString(conf.resolve("settings.yml"), "uses: []\n");
+    assertThat(out("why shop/web web1 --config=" + settings, 0)).doesNotContain("cannot connect");
+  }
+}

@@ -1,0 +1,250 @@
+package io.github.serfhandler.cluster.reachability;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
+import io.github.serfhandler.cluster.reachability.ReachabilityTracker.Target;
+import io.github.serfhandler.cluster.reachability.ServiceDependencies.Use;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.files.Unreached;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.service.DrainAckQuery;
+import io.github.serfhandler.util.Connections;
+import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Finds out whether this node reaches the services that it {@link ServiceDependencies uses}, and
+ * tells whoever asks. Thread-safe. The thread {@code reach} makes the connections that {@link
+ * ReachabilityTracker} wants, at most ten a second; a node that uses nothing has no thread.
+ */
+public final class ReachabilityMonitor implements AutoCloseable {
+  private static final int AT_ONCE = 10;
+  private static final long NANOS_PER_CONNECTION = Duration.ofMillis(100).toNanos();
+
+  /** Time for the first packet to be lost, and sent again. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  /** Templates and load balancers do not tell when they use or reach something else. */
+  private static final long LOOK_NANOS = Duration.ofSeconds(1).toNanos();
+
+  /** How old a connection may be that proves that an instance can be used. */
+  private static final long PROOF_NANOS = Duration.ofSeconds(10).toNanos();
+
+  private final ServiceDependencies services = new ServiceDependencies();
+  private final LongSupplier nanoTime;
+  private final System.Logger log;
+  private final WorkerThread worker = new WorkerThread();
+  private volatile Supplier<List<Unreached>> balancers = List::of;
+  private volatile Snapshot latest = Snapshot.of(View.EMPTY);
+  private volatile List<ConsumerReport> uses = List.of();
+
+  @GuardedBy("this")
+  private final ReachabilityTracker reach = new ReachabilityTracker(new Random());
+
+  /** What {@link #reach} follows. */
+  @GuardedBy("this")
+  private Snapshot snapshot = latest;
+
+  @GuardedBy("this")
+  private Map<String, Use> used = Map.of();
+
+  // Of the worker.
+  private long nextConnection;
+  private Map<String, String> logged = Map.of();
+
+  public ReachabilityMonitor(LongSupplier nanoTime, System.Logger log) {
+    this.nanoTime = nanoTime;
+    this.log = log;
+    this.nextConnection = nanoTime.getAsLong();
+  }
+
+  /**
+   * Uses these settings from now on.
+   *
+   * @param named the services that this node uses; empty to take them from files and questions
+   * @param unreached returns what the load balancers of the files do not reach
+   */
+  public void configure(
+      Optional<List<ServiceName>> named,
+      List<FileSpec> files,
+      Supplier<List<Unreached>> unreached) {
+    services.configure(named, files);
+    balancers = unreached;
+    wake();
+  }
+
+  /** Notes that a program has asked for a service that exists, as in {@code shop/web}. Fast. */
+  public void asked(String service) {
+    if (services.asked(service) && uses.stream().noneMatch(use -> use.service().equals(service))) {
+      wake();
+    }
+  }
+
+  /** Takes the present instances. Does not wait. */
+  @SuppressWarnings("ReferenceEquality")
+  public // An unchanged snapshot is the same object.
+  void read(Snapshot next) {
+    if (next != latest) {
+      latest = next;
+      wake();
+    }
+  }
+
+  private void wake() {
+    if (!worker.isStarted() && services.isPossible()) {
+      worker.start("reach", this::step, log);
+    }
+    worker.signal();
+  }
+
+  @GuardedBy("this")
+  @SuppressWarnings("ReferenceEquality") // As above.
+  private void follow(long now) {
+    Snapshot next = latest;
+    Map<String, Use> present = services.in(next.view(), now);
+    if (next != snapshot || !present.equals(used)) {
+      snapshot = next;
+      used = present;
+      reach.follow(next, present, now);
+    }
+    reach.told(balancers.get(), now);
+  }
+
+  /** Makes the connections that are due, and returns the nanoseconds until the next call. */
+  private long step() throws InterruptedException {
+    long begin = nanoTime.getAsLong();
+    Map<Target, InetSocketAddress> due = new HashMap<>();
+    synchronized (this) {
+      follow(begin);
+      for (Target one : reach.due(begin - nextConnection < 0 ? 0 : AT_ONCE, begin)) {
+        due.put(one, new InetSocketAddress(one.instance().addr(), one.instance().port()));
+      }
+    }
+    Map<Target, String> failures =
+        due.isEmpty() ? Map.of() : worker.interruptibly(() -> Connections.failures(due, TIMEOUT));
+    if (!due.isEmpty()) {
+      nextConnection = begin + due.size() * NANOS_PER_CONNECTION;
+    }
+    long now = nanoTime.getAsLong();
+    long wait;
+    synchronized (this) {
+      for (Target one : due.keySet()) {
+        reach.tried(one, failures.getOrDefault(one, ""), begin);
+      }
+      uses = List.copyOf(reach.uses(now));
+      wait = Math.max(reach.remaining(now), nextConnection - now);
+    }
+    logChanges();
+    return Math.max(0, Math.min(wait, LOOK_NANOS));
+  }
+
+  private void logChanges() {
+    Map<String, String> found = new HashMap<>();
+    for (Problem problem : problems()) {
+      found.put(problem.about(), problem.text());
+      if (!problem.text().equals(logged.get(problem.about()))) {
+        log.log(Level.WARNING, problem.toString());
+      }
+    }
+    for (ConsumerReport use : uses) {
+      if (use.isWell() && logged.containsKey(use.service())) {
+        log.log(Level.INFO, "this node reaches all instances of " + use.service() + " again");
+      }
+    }
+    logged = found;
+  }
+
+  /** Returns what this node sees of the services that it uses. */
+  public List<ConsumerReport> uses() {
+    return uses;
+  }
+
+  /** Returns what it does not reach, as if nobody else used the services; without guesses. */
+  public List<Problem> problems() {
+    return uses.stream()
+        .filter(use -> !use.isWell() && !use.isGuess())
+        .map(use -> use.problem(List.of()))
+        .toList();
+  }
+
+  /** Returns the answer to a query. Does not wait for connections: who asks, asks again. */
+  public byte[] answer(ReachabilityQuery query) {
+    List<Doubt> doubts = new ArrayList<>();
+    synchronized (this) {
+      long now = nanoTime.getAsLong();
+      follow(now);
+      query
+          .seconds()
+          .forEach(
+              (node, seconds) ->
+                  doubts.addAll(
+                      reach.doubts(
+                          instance -> instance.node().equals(node),
+                          Duration.ofSeconds(seconds).toNanos(),
+                          now)));
+    }
+    worker.signal();
+    return ReachabilityQuery.answer(doubts);
+  }
+
+  /** Returns the answer to a query. Does not wait for connections either. */
+  public synchronized byte[] answer(DependencyQuery query) {
+    boolean isConnecting = false;
+    if (query.proof().isPresent()) {
+      long now = nanoTime.getAsLong();
+      follow(now);
+      isConnecting = reach.prove(query.asker(), query.proof().get().toNanos(), now);
+      worker.signal();
+    }
+    return ConsumerReports.answer(uses, query.first(), isConnecting);
+  }
+
+  /** Returns why this node does not reach what a query wants to be in use; empty if it does. */
+  public String unreached(DrainAckQuery query) {
+    List<Doubt> doubts;
+    synchronized (this) {
+      long now = nanoTime.getAsLong();
+      follow(now);
+      doubts = reach.doubts(instance -> isAbout(query, instance), PROOF_NANOS, now);
+    }
+    worker.signal();
+    if (!doubts.isEmpty()) {
+      return ConsumerVerdict.UNREACHED + doubts.get(0).reason();
+    }
+    return uses.stream() // What only a load balancer finds: the answers to its checks.
+        .filter(use -> !use.isGuess() && use.unreached().containsKey(query.node()))
+        .filter(use -> query.isAbout(use.service()))
+        .map(
+            use ->
+                ConsumerVerdict.UNREACHED
+                    + use.service()
+                    + ": "
+                    + use.unreached().get(query.node()))
+        .findFirst()
+        .orElse("");
+  }
+
+  private static boolean isAbout(DrainAckQuery query, Instance instance) {
+    return instance.node().equals(query.node())
+        && query.isAbout(instance.source().product() + "/" + instance.source().service());
+  }
+
+  @Override
+  public void close() {
+    worker.close();
+  }
+}

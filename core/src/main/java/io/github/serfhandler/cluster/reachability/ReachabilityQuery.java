@@ -1,0 +1,134 @@
+package io.github.serfhandler.cluster.reachability;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * A Serf query that asks all nodes whether they reach the services that they use on some nodes,
+ * after a change there. Immutable.
+ *
+ * <pre>{@code
+ * {"web1": 3}
+ * [["web1", "shop/web: connection refused", 12, true]]      an answer; [] if all is reached
+ * }</pre>
+ *
+ * @param seconds how old a connection may be that proves it, by the name of the node
+ */
+public record ReachabilityQuery(Map<String, Long> seconds) {
+  /** The name of the query. */
+  public static final String NAME = "service_reach";
+
+  /**
+   * Serf allows 1,024 for a query and for an answer, with the name of the node and some numbers.
+   */
+  private static final int MAX_BYTES = 700;
+
+  /** What a member can demand: at most one connection to an instance in a second. */
+  private static final long MIN_SECONDS = 1;
+
+  private static final long MAX_SECONDS = 86_400;
+
+  /**
+   * Why a node cannot say that it reaches a service of another one. Immutable.
+   *
+   * @param node where the service runs
+   * @param reason the service, and why
+   * @param seconds for how long connections have failed; 0 if none has
+   * @param isFailure whether that has lasted too long for a restart
+   */
+  public record Doubt(String node, String reason, long seconds, boolean isFailure) {}
+
+  public ReachabilityQuery {
+    seconds = Map.copyOf(seconds);
+  }
+
+  /** Returns a question about as many of these nodes as have room. */
+  public static ReachabilityQuery of(Map<String, Long> seconds) {
+    Map<String, Long> fitting = new HashMap<>();
+    int room = MAX_BYTES;
+    for (Map.Entry<String, Long> node : new TreeMap<>(seconds).entrySet()) {
+      room -=
+          (JsonValue.of(node.getKey()).compact() + ":" + node.getValue()).getBytes(UTF_8).length;
+      if (--room >= 0) {
+        fitting.put(node.getKey(), node.getValue());
+      }
+    }
+    return new ReachabilityQuery(fitting);
+  }
+
+  /** Returns the payload that {@link #parse} reads. */
+  public byte[] payload() {
+    JsonObject.Builder json = JsonObject.builder();
+    seconds.forEach((node, age) -> json.put(node, (long) age));
+    return json.build().compact().getBytes(UTF_8);
+  }
+
+  /**
+   * Reads the payload of a query.
+   *
+   * @throws JsonException if it is not valid
+   */
+  public static ReachabilityQuery parse(byte[] payload) {
+    Map<String, Long> seconds = new HashMap<>();
+    JsonValue.parseMessage(payload)
+        .asObject()
+        .members()
+        .forEach(
+            (node, age) ->
+                seconds.put(node, Math.max(MIN_SECONDS, Math.min(MAX_SECONDS, age.asLong()))));
+    return new ReachabilityQuery(seconds);
+  }
+
+  /** Returns an answer with as many doubts as have room, the newest first. */
+  public static byte[] answer(List<Doubt> doubts) {
+    List<Doubt> ordered = new ArrayList<>(doubts);
+    ordered.sort(
+        Comparator.comparing((Doubt doubt) -> doubt.seconds == 0).thenComparing(Doubt::seconds));
+    List<JsonValue> entries = new ArrayList<>();
+    int room = MAX_BYTES;
+    for (Doubt doubt : ordered) {
+      JsonValue entry =
+          JsonArray.of(
+              JsonValue.of(doubt.node),
+              JsonValue.of(doubt.reason),
+              JsonValue.of(doubt.seconds),
+              JsonValue.of(doubt.isFailure));
+      room -= entry.compact().getBytes(UTF_8).length + 1;
+      if (room >= 0) {
+        entries.add(entry);
+      }
+    }
+    return JsonArray.of(entries).compact().getBytes(UTF_8);
+  }
+
+  /**
+   * Reads an answer, which any member can have sent.
+   *
+   * @throws JsonException if it is none
+   */
+  public static List<Doubt> doubts(byte[] answer) {
+    List<Doubt> doubts = new ArrayList<>();
+    for (JsonValue entry : JsonValue.parseMessage(answer).asArray().elements()) {
+      List<JsonValue> values = entry.asArray().elements();
+      if (values.size() >= 4) {
+        doubts.add(
+            new Doubt(
+                values.get(0).asText(),
+                ConsumerReports.text(values.get(1).asText()),
+                values.get(2).asLong(),
+                values.get(3).asBoolean()));
+      }
+    }
+    return doubts;
+  }
+}

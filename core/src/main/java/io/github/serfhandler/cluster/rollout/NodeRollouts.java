@@ -1,0 +1,613 @@
+package io.github.serfhandler.cluster.rollout;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.cluster.rollout.BatchResponse.State;
+import io.github.serfhandler.cluster.rollout.NodeEffects.Observation;
+import io.github.serfhandler.cluster.rollout.RolloutParticipant.Action;
+import io.github.serfhandler.cluster.rollout.RolloutParticipant.Effects;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.LentVersion;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This node's part in all rollouts: answers their messages, uses lent versions and gives them back.
+ * Thread-safe. The thread {@code config-turns} looks every second whether a lent version works, and
+ * whether its publisher is still there. It needs neither the Serf agent nor other nodes for that.
+ */
+public final class NodeRollouts implements Replica.Turns, AutoCloseable {
+  private static final long STEP_NANOS = Duration.ofSeconds(1).toNanos();
+
+  /** A member can name any key; those without a lent version are forgotten first. */
+  private static final int MAX_KEYS = 1000;
+
+  /** How long a problem is shown after this node has gone back. */
+  private static final long FAILURE_NANOS = Duration.ofMinutes(10).toNanos();
+
+  private static final long SILENCE_NANOS = RolloutParticipant.SUCCESSION.toNanos();
+
+  /** The publisher does not say when all have gone back, but asks no more. */
+  private static final long RETURN_NANOS = Rollout.ROUND.multipliedBy(2).toNanos();
+
+  /** Until then, who asks again has not been accepted by all. */
+  private static final long ASKED_AGAIN_NANOS =
+      Rollout.ROUND.multipliedBy(3).dividedBy(4).toNanos();
+
+  /** Until then, a version that all nodes accept is in its first turn. */
+  private static final long FIRST_TURN_NANOS = Rollout.ROUND.multipliedBy(3).toNanos();
+
+  /**
+   * How long a node takes no version after its start: until then it may not know what was taken
+   * back, see {@link RolloutEnd}.
+   */
+  private static final long START_NANOS = Duration.ofSeconds(10).toNanos();
+
+  /** How long an offered content is kept after the last message about it. */
+  private static final long KEEP_NANOS = RolloutParticipant.SILENCE.toNanos();
+
+  private final Replica replica;
+  private final NodeEffects effects;
+  private final Clock clock;
+  private final LongSupplier nanoTime;
+  private final long startedAt;
+  private final Logger log;
+  private final WorkerThread worker = new WorkerThread();
+
+  @GuardedBy("this")
+  private final Map<Key, KeyRollout> keys = new HashMap<>();
+
+  private final AtomicLong failures = new AtomicLong();
+
+  // For readers that must not wait for the files.
+  private volatile List<RolloutProgress> progress = List.of();
+  private volatile List<Problem> problems = List.of();
+
+  /** The rollout of one key on this node. */
+  private static final class KeyRollout {
+    final RolloutParticipant turn;
+
+    /** The last change of the key; null before the first, and once it works after a return. */
+    NodeEffects.@Nullable Change change;
+
+    /** The last version that was checked, and why it is rejected; empty if it is not. */
+    @Nullable Version checked;
+
+    String checkedFor = "";
+
+    String rejection = "";
+
+    /** What the last message has said; null if it is over. */
+    @Nullable RolloutProgress progress;
+
+    /** What this node has accepted last, before anything was said about turns; null for nothing. */
+    @Nullable RolloutProgress accepted;
+
+    long acceptedAt;
+
+    /** When the last message came. */
+    long heardAt;
+
+    /** Why this node has given the last version back; empty if somebody said so. */
+    String failure = "";
+
+    long failedAt;
+
+    /** The published version at the last look, if there was a look. */
+    @Nullable Version lastPublished;
+
+    boolean isKnown;
+
+    /** Why the published version could not be written last time; empty if it could. */
+    String storeProblem = "";
+
+    /** When an offered content was last of use, which this node may keep; null for none. */
+    @Nullable Long offeredAt;
+
+    /** Why the content could not be fetched last time; empty before. */
+    volatile String fetchProblem = "";
+
+    KeyRollout(RolloutParticipant turn) {
+      this.turn = turn;
+    }
+
+    void accept(RolloutProgress next, long now) {
+      if (accepted == null || now - acceptedAt >= FIRST_TURN_NANOS) {
+        accepted = next;
+        acceptedAt = now;
+      }
+    }
+
+    /**
+     * Returns the version of this key for which another key has to wait; null if there is none. If
+     * two begin together, some nodes hear of one first, some of the other. Then both ask again, and
+     * the first name goes on.
+     */
+    @Nullable RolloutProgress waitsFor(Key key, Key other, long now) {
+      LentVersion lent = turn.lent();
+      if (lent != null && turn.isLent()) { // Perhaps nobody leads it any more.
+        return new RolloutProgress(key, lent.version().number(), 1, 0, lent.from(), false);
+      } else if (progress != null || accepted == null) {
+        return progress == null || progress.isReturn() ? null : progress;
+      }
+      boolean goesFirst = accepted.key().name().compareTo(other.name()) < 0;
+      return now - acceptedAt < (goesFirst ? FIRST_TURN_NANOS : ASKED_AGAIN_NANOS)
+          ? accepted
+          : null;
+    }
+
+    /** Forgets what nobody has to know any more. */
+    void forget(@Nullable Version published, long now) {
+      turn.published(published);
+      boolean isOver =
+          progress != null && published != null && published.number() >= progress.version();
+      boolean isReturn = progress != null && progress.isReturn();
+      if (isOver || now - heardAt >= (isReturn ? RETURN_NANOS : SILENCE_NANOS)) {
+        progress = null;
+      }
+      // A publication without turns can have a lower number than what was taken back.
+      boolean isReplaced = isKnown && !Objects.equals(published, lastPublished);
+      if (turn.lent() == null || turn.isLent() || isReplaced || now - failedAt >= FAILURE_NANOS) {
+        failure = "";
+      }
+      isKnown = true;
+      lastPublished = published;
+    }
+
+    boolean isOver() {
+      return change == null && progress == null && failure.isEmpty();
+    }
+
+    void tell(Key key, long now, List<Problem> problems) {
+      LentVersion lent = turn.lent();
+      if (lent == null) {
+        return;
+      }
+      String name = "%s version %d ".formatted(key, lent.version().number());
+      if (turn.isLent() && now - heardAt >= SILENCE_NANOS) {
+        problems.add(
+            Problem.warning(Kind.CONFIG, name + "is on its way, but nobody leads it any more")
+                .because(
+                    "its publisher on %s has ended, or cannot reach all nodes; without it they go back to the published version by themselves"
+                        .formatted(lent.from()))
+                .fix(
+                    "publish it again to continue, or end it: serf-handler config rollback %s %s"
+                        .formatted(key.product(), key.name()))
+                .naming(key.toString()));
+      } else if (!failure.isEmpty()) {
+        // Afterwards it is history: what still does not work is a problem of its own.
+        Severity severity = turn.isGoingBack(now) ? Severity.WARNING : Severity.NOTE;
+        problems.add(
+            Problem.of(severity, Kind.CONFIG, name + "was taken back")
+                .because(failure)
+                .fix(
+                    "correct what the reason says, and publish it again with --rolling, or change it in the store that it comes from")
+                .naming(key.toString()));
+      }
+    }
+  }
+
+  /**
+   * Creates it with the lent versions that an earlier process has left, and starts its thread.
+   *
+   * @param nanoTime as {@link System#nanoTime}
+   */
+  public NodeRollouts(
+      Replica replica, NodeEffects effects, Clock clock, LongSupplier nanoTime, Logger log)
+      throws InterruptedException {
+    this(replica, effects, clock, nanoTime, log, true);
+  }
+
+  /** For tests, which call {@link #step} themselves. */
+  NodeRollouts(
+      Replica replica,
+      NodeEffects effects,
+      Clock clock,
+      LongSupplier nanoTime,
+      Logger log,
+      boolean starts)
+      throws InterruptedException {
+    this.replica = replica;
+    this.effects = effects;
+    this.clock = clock;
+    this.nanoTime = nanoTime;
+    this.startedAt = nanoTime.getAsLong();
+    this.log = log;
+    synchronized (this) {
+      for (Map.Entry<Key, LentVersion> lent : replica.store().lent().entrySet()) {
+        restore(lent.getKey(), lent.getValue());
+      }
+      for (Key key : replica.store().offered()) { // Of an earlier process, or a command.
+        keys.computeIfAbsent(key, name -> new KeyRollout(new RolloutParticipant())).offeredAt =
+            nanoTime.getAsLong();
+      }
+    }
+    if (starts) {
+      worker.start("config-turns", this::step, log);
+    }
+  }
+
+  @GuardedBy("this")
+  private void restore(Key key, LentVersion lent) throws InterruptedException {
+    KeyRollout known = new KeyRollout(new RolloutParticipant());
+    long now = nanoTime.getAsLong();
+    long silent = Math.max(0, clock.millis() - replica.store().lentHeardMillis(key));
+    known.heardAt = now - Duration.ofMillis(silent).toNanos();
+    known.turn.restore(lent, known.heardAt, now);
+    if (known.turn.isLent() || known.turn.isGoingBack(now)) {
+      known.change = effects.earlier(key, lent.brokenBefore());
+    }
+    keys.put(key, known);
+    if (known.turn.due(now) == Action.GIVE_BACK) {
+      giveBack(key, known); // Before files are rendered from it, and programs started with them.
+    }
+  }
+
+  @Override
+  public byte[] answer(byte[] payload, String self) throws InterruptedException {
+    BatchQuery.Signed message = BatchQuery.parse(payload);
+    BatchQuery query = message.query();
+    replica.checkTurn(query.key(), query.version(), query.signedText(), message.signature());
+    BatchResponse answer;
+    synchronized (this) {
+      boolean isFull = keys.size() >= MAX_KEYS;
+      keys.values().removeIf(one -> isFull && one.turn.lent() == null);
+      answer = answer(withKeptContent(query), self);
+    }
+    worker.signal();
+    return answer == null ? new byte[0] : answer.payload();
+  }
+
+  @GuardedBy("this")
+  private KeyRollout rollout(Key key) {
+    return keys.computeIfAbsent(key, name -> new KeyRollout(new RolloutParticipant()));
+  }
+
+  /**
+   * Returns a message about several keys with its content, if this node has got that. Only some
+   * messages have it, so this node keeps it until the publisher is silent.
+   */
+  @GuardedBy("this")
+  private BatchQuery withKeptContent(BatchQuery query) throws InterruptedException {
+    if (!ChangeSet.isSeveral(query.key())) {
+      return query;
+    }
+    KeyRollout set = rollout(query.key());
+    set.offeredAt = nanoTime.getAsLong();
+    Optional<JsonObject> kept = replica.store().content(query.key(), query.version());
+    if (kept.isEmpty() && query.content().isEmpty()) {
+      return query;
+    } else if (kept.isEmpty()) {
+      replica.store().offer(query.update());
+    }
+    set.fetchProblem = "";
+    return kept.map(query::withContent).orElse(query);
+  }
+
+  /** Answers a message for each key of its {@link ChangeSet}; null if nobody needs an answer. */
+  @GuardedBy("this")
+  private @Nullable BatchResponse answer(BatchQuery query, String self)
+      throws InterruptedException {
+    List<BatchQuery> parts = query.parts();
+    Set<Key> together = parts.stream().map(BatchQuery::key).collect(Collectors.toSet());
+    // Its place is better if this node can prove that one of the keys works.
+    String place = Window.position(self, query.key(), together.stream().anyMatch(effects::proves));
+    if (parts.isEmpty()) { // This node has none of the versions.
+      return query.isOffered()
+          ? fetch(rollout(query.key()), query, place)
+          : new BatchResponse(State.READY, place.startsWith(Window.FIRST), 0, -1, "");
+    }
+    long ended = RolloutEnd.last(replica.store(), query.key(), query.version());
+    Map<String, BatchResponse> answers = new TreeMap<>();
+    for (BatchQuery part : parts) {
+      BatchResponse answer = answer(part, place, together, ended);
+      if (answer != null) {
+        answers.put(parts.size() == 1 ? "" : part.key().name(), answer);
+      }
+    }
+    return answers.isEmpty() ? null : BatchResponse.join(answers);
+  }
+
+  /**
+   * Answers a message about a key.
+   *
+   * @param together the keys that go from node to node with it
+   * @param ended the last number with which they were taken back as a set; -1 if they were not
+   */
+  @GuardedBy("this")
+  private @Nullable BatchResponse answer(
+      BatchQuery query, String place, Set<Key> together, long ended) throws InterruptedException {
+    KeyRollout known = rollout(query.key());
+    known.turn.ended(
+        Math.max(ended, RolloutEnd.last(replica.store(), query.key(), query.version())));
+    Version published = published(query.key());
+    boolean isKnown = known.turn.isLent() || known.turn.hasFailed(query.version());
+    String other = isKnown ? "" : other(query, together);
+    if (!other.isEmpty()) {
+      return new BatchResponse(State.BUSY, place.startsWith(Window.FIRST), 0, -1, other);
+    }
+    known.progress = query.having() > 0 ? query.progress() : null;
+    known.heardAt = nanoTime.getAsLong();
+    if (query.isOffered()) {
+      known.offeredAt = nanoTime.getAsLong();
+    }
+    BatchResponse answer;
+    if (query.isOffered() && known.turn.needsContent(query, published)) {
+      Optional<JsonObject> content = replica.store().content(query.key(), query.version());
+      if (content.isPresent()) {
+        known.fetchProblem = "";
+        answer = hear(known, query.withContent(content.get()), published, place, together);
+      } else {
+        answer = fetch(known, query, place);
+      }
+    } else {
+      answer = hear(known, query, published, place, together);
+    }
+    // New keys of a store can go out at once, one after the other.
+    if (isFirst(query) && answer != null && answer.state() == State.READY && !answer.isNew()) {
+      known.accept(query.progress(), nanoTime.getAsLong());
+    }
+    return answer == null ? null : answer.withDrained(effects.drained());
+  }
+
+  /**
+   * Returns why a version must not begin now; empty if it may. Two keys of a product that are on
+   * their way at the same time, forward or back, could restart more of a service than a turn may.
+   */
+  @GuardedBy("this")
+  private String other(BatchQuery query, Set<Key> together) throws InterruptedException {
+    if (!isFirst(query)) {
+      return "";
+    }
+    long now = nanoTime.getAsLong();
+    for (Map.Entry<Key, KeyRollout> entry : keys.entrySet()) {
+      Key key = entry.getKey();
+      KeyRollout each = entry.getValue();
+      if (!key.product().equals(query.key().product())) {
+        continue;
+      } else if (each.turn.isGoingBack(now)) {
+        return key + " was taken back, and a node does not work again yet; try again soon";
+      } else if (together.contains(key)) {
+        continue;
+      }
+      RolloutProgress other = each.waitsFor(key, query.key(), now);
+      Version published = other == null ? null : published(key);
+      if (other != null && (published == null || published.number() < other.version())) {
+        return "%s version %d is on its way, from %s; wait for it, or end it: serf-handler config rollback %s %s"
+            .formatted(key, other.version(), other.from(), key.product(), key.name());
+      }
+    }
+    return "";
+  }
+
+  /** Returns whether somebody asks before the first turn, and not to end a rollout. */
+  private static boolean isFirst(BatchQuery query) {
+    return query.having() == 0 && query.window().keep() == null && !query.version().deleted();
+  }
+
+  private @Nullable BatchResponse hear(
+      KeyRollout known,
+      BatchQuery query,
+      @Nullable Version published,
+      String place,
+      Set<Key> together)
+      throws InterruptedException {
+    Action action =
+        known.turn.heard(query, published, place, rejection(known, query), nanoTime.getAsLong());
+    if (action == Action.TAKE
+        && replica.requiresSignature()
+        && nanoTime.getAsLong() - startedAt < START_NANOS) {
+      String reason = "it has just started, and asks the other nodes what they have";
+      return new BatchResponse(State.FETCHING, place.startsWith(Window.FIRST), 0, -1, reason);
+    } else if (action == Action.TAKE) {
+      take(known, query, together);
+    } else if (action == Action.GIVE_BACK) {
+      giveBack(query.key(), known);
+    }
+    if (known.turn.isLent()) {
+      replica.store().heardOfLent(query.key());
+    }
+    return known.turn.answer(query, published, nanoTime.getAsLong());
+  }
+
+  /** Has the content fetched; the publisher repeats its message until it is here. */
+  private @Nullable BatchResponse fetch(KeyRollout known, BatchQuery query, String place) {
+    replica.fetchOffered(
+        query.key(), query.version(), query.from(), problem -> known.fetchProblem = problem);
+    String reason = known.fetchProblem;
+    return query.window().asks(place)
+        ? new BatchResponse(
+            State.FETCHING,
+            place.startsWith(Window.FIRST),
+            0,
+            -1,
+            reason.isEmpty() ? "no reply from " + query.from() + " yet" : reason)
+        : null;
+  }
+
+  private @Nullable Version published(Key key) throws InterruptedException {
+    return replica.store().newest(key).orElse(null);
+  }
+
+  /** Returns why this node does not accept a version; checks it once for each publisher. */
+  private String rejection(KeyRollout known, BatchQuery query) throws InterruptedException {
+    boolean isChecked =
+        query.version().equals(known.checked) && query.publisher().equals(known.checkedFor);
+    if (query.content().isPresent() && !isChecked) {
+      known.rejection = replica.rejection(query.update()).orElse("");
+      known.checked = query.version();
+      known.checkedFor = query.publisher();
+    }
+    return query.version().equals(known.checked) ? known.rejection : "";
+  }
+
+  private void take(KeyRollout known, BatchQuery query, Set<Key> together)
+      throws InterruptedException {
+    Key key = query.key();
+    NodeEffects.Change change = effects.before(key);
+    try {
+      replica.lend(query.update(), known.turn.next(query).after(change.brokenBefore()));
+      known.change = change;
+      known.turn.taken(query, together.size() > 1, nanoTime.getAsLong());
+      log.log(
+          Level.INFO,
+          "%s %s is in use here before it is published, in turn %d, from %s"
+              .formatted(key, query.version(), query.turn(), query.from()));
+    } catch (RejectedException | StoreException e) {
+      change.end();
+      known.turn.rejected(String.valueOf(e.getMessage()));
+      log.log(
+          Level.WARNING, "cannot use %s %s: %s".formatted(key, query.version(), e.getMessage()));
+    }
+  }
+
+  private void giveBack(Key key, KeyRollout known) throws InterruptedException {
+    LentVersion lent = known.turn.lent();
+    try {
+      replica.giveBack(key, known.turn.fault());
+      if (known.change != null) {
+        known.change.undone();
+      }
+      known.storeProblem = "";
+      known.turn.gaveBack(nanoTime.getAsLong());
+      String reason = known.turn.reason();
+      known.failure = reason;
+      known.failedAt = nanoTime.getAsLong();
+      failures.addAndGet(reason.isEmpty() ? 0 : 1);
+      log.log(
+          reason.isEmpty() ? Level.INFO : Level.WARNING,
+          "%s %s is not in use any more: %s"
+              .formatted(
+                  key,
+                  lent == null ? "" : lent.version(),
+                  reason.isEmpty() ? "its publisher has taken it back" : reason));
+    } catch (RejectedException | StoreException e) { // The next step tries again.
+      String problem = String.valueOf(e.getMessage());
+      log.log(
+          problem.equals(known.storeProblem) ? Level.DEBUG : Level.WARNING,
+          "cannot go back to the published %s: %s; trying again".formatted(key, problem));
+      known.storeProblem = problem;
+    }
+  }
+
+  /** Looks at all lent versions, and returns the nanoseconds until the next call. */
+  synchronized long step() throws InterruptedException {
+    boolean isBusy = false;
+    List<RolloutProgress> heard = new ArrayList<>();
+    List<Problem> found = new ArrayList<>();
+    for (Map.Entry<Key, KeyRollout> entry : keys.entrySet()) {
+      Key key = entry.getKey();
+      KeyRollout known = entry.getValue();
+      if (known.offeredAt != null && nanoTime.getAsLong() - known.offeredAt >= KEEP_NANOS) {
+        known.offeredAt = null;
+        withdraw(key);
+      }
+      isBusy |= known.offeredAt != null;
+      if (known.isOver()) {
+        continue;
+      }
+      known.forget(published(key), nanoTime.getAsLong());
+      if (known.change != null) {
+        observe(key, known, known.change);
+      }
+      if (known.progress != null) {
+        heard.add(known.progress.at(known.turn.place(known.progress.version())));
+      }
+      known.tell(key, nanoTime.getAsLong(), found);
+      isBusy |= !known.isOver();
+    }
+    progress = List.copyOf(heard);
+    problems = List.copyOf(found);
+    return isBusy ? STEP_NANOS : WorkerThread.NEVER;
+  }
+
+  private void withdraw(Key key) throws InterruptedException {
+    try {
+      replica.store().withdraw(key);
+    } catch (StoreException e) { // The next process tries again.
+      log.log(Level.WARNING, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private void observe(Key key, KeyRollout known, NodeEffects.Change change)
+      throws InterruptedException {
+    Observation seen = change.observe();
+    Action action = known.turn.observe(seen.effects(), seen.reason(), nanoTime.getAsLong());
+    if (action == Action.NONE) {
+      action = known.turn.due(nanoTime.getAsLong());
+    }
+    if (action == Action.GIVE_BACK) {
+      giveBack(key, known);
+    }
+    boolean isOver =
+        seen.effects() == Effects.WORK || !known.turn.isGoingBack(nanoTime.getAsLong());
+    if (!known.turn.isLent() && isOver && action == Action.NONE) {
+      known.change = null;
+      change.end();
+    }
+  }
+
+  @Override
+  public List<RolloutProgress> progress() {
+    return progress;
+  }
+
+  /** Returns the rollouts that hang, and those that have failed here in the last ten minutes. */
+  public List<Problem> problems() {
+    return problems;
+  }
+
+  /** Adds how many versions are on their way, and how many have failed here. */
+  public void collect(MetricSink sink) {
+    sink.gauge(
+        "serf_handler_config_rollouts",
+        "Number of versions that go from node to node now.",
+        progress.size());
+    sink.counter(
+        "serf_handler_config_rollouts_failed_total",
+        "Versions that this node has given back because something did not work.",
+        failures.get());
+  }
+
+  /** Returns the lent versions that this node uses now. */
+  public synchronized Map<Key, LentVersion> lent() {
+    Map<Key, LentVersion> lent = new HashMap<>();
+    keys.forEach(
+        (key, known) -> {
+          if (known.turn.isLent()) {
+            lent.put(key, Optional.ofNullable(known.turn.lent()).orElseThrow());
+          }
+        });
+    return lent;
+  }
+
+  /** Ends the thread. The lent versions stay in use; the next process goes on. */
+  @Override
+  public void close() {
+    worker.close();
+  }
+}

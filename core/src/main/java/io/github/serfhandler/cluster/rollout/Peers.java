@@ -1,0 +1,279 @@
+package io.github.serfhandler.cluster.rollout;
+
+import io.github.serfhandler.cluster.rollout.BatchPlanner.Place;
+import io.github.serfhandler.cluster.rollout.BatchResponse.State;
+import io.github.serfhandler.cluster.rollout.Rollout.Member;
+import io.github.serfhandler.config.Key;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The nodes of a product while a {@link Rollout} brings them a version: what each has said, who may
+ * be in the next turn, and why nobody may. Not thread-safe.
+ */
+final class Peers {
+  static final Comparator<Place> ORDER = Comparator.comparing(Place::position);
+
+  /** What is known about a node. */
+  static final class Peer {
+    final String name;
+    boolean isAlive;
+    List<String> services = List.of();
+    List<String> down = List.of();
+
+    /** Whether it has never answered. */
+    boolean isNew = true;
+
+    boolean hasOnlySerf;
+
+    /** How often it was asked since its last answer. */
+    int questions;
+
+    @Nullable BatchResponse answer;
+    String position = Window.LAST;
+
+    /** Whether it may have the version. */
+    boolean isOffered;
+
+    /** When it was offered, or when something was heard of it since. */
+    long heardAt;
+
+    Peer(String name) {
+      this.name = name;
+    }
+
+    boolean takesPart() {
+      return answer != null;
+    }
+
+    /** Returns whether it may run serf-handler, and does not answer. */
+    boolean isSilent() {
+      return isAlive && !takesPart() && !hasOnlySerf;
+    }
+
+    /** Returns whether a question can bring a better answer. */
+    boolean isOpen() {
+      return answer == null
+          ? isSilent()
+          : isAlive && (answer.state() == State.BUSY || isFetching());
+    }
+
+    boolean isFetching() {
+      return answer != null && answer.state() == State.FETCHING;
+    }
+
+    Place place() {
+      return place(position);
+    }
+
+    Place place(String position) {
+      return new Place(name, position, services, down);
+    }
+  }
+
+  private final Key key;
+  private final Map<String, Peer> all = new TreeMap<>();
+
+  Peers(Key key) {
+    this.key = key;
+  }
+
+  /** Takes the members that belong to the product, those that have failed included. */
+  void update(Collection<Member> members, long now) {
+    Set<String> names = new HashSet<>();
+    for (Member member : members) {
+      names.add(member.name());
+      Peer peer = all.computeIfAbsent(member.name(), Peer::new);
+      if (peer.isAlive && !member.isAlive()) {
+        peer.heardAt = now;
+      }
+      peer.isAlive = member.isAlive();
+      if (member.isAlive()) {
+        peer.services = member.services();
+        peer.down = member.down();
+      } else {
+        List<String> last = join(peer.services, peer.down); // It may have lost its tags.
+        peer.services = List.of();
+        peer.down = last.isEmpty() ? join(member.services(), member.down()) : last;
+      }
+    }
+    all.keySet().retainAll(names); // Others have left in order, and give the version back.
+  }
+
+  private static List<String> join(List<String> some, List<String> others) {
+    return Stream.concat(some.stream(), others.stream()).toList();
+  }
+
+  /** Returns all nodes, by their names. */
+  Collection<Peer> all() {
+    return all.values();
+  }
+
+  /** Returns a node; null if it does not belong to the product. */
+  @Nullable Peer get(String name) {
+    return all.get(name);
+  }
+
+  /** Returns the nodes at places that this has returned. */
+  List<Peer> at(List<Place> places) {
+    return places.stream().map(place -> Objects.requireNonNull(all.get(place.node()))).toList();
+  }
+
+  /** Returns the nodes that have not answered fewer questions than this. */
+  List<Peer> silent(int most) {
+    return all.values().stream().filter(peer -> peer.isSilent() && peer.questions < most).toList();
+  }
+
+  List<Peer> participants() {
+    return all.values().stream().filter(Peer::takesPart).toList();
+  }
+
+  List<Place> places(Predicate<Peer> wanted) {
+    return participants().stream().filter(wanted).map(Peer::place).sorted(ORDER).toList();
+  }
+
+  BatchPlanner order() {
+    return new BatchPlanner(all.values().stream().map(Peer::place).toList());
+  }
+
+  /** Returns the nodes that would get the version only with its publication. */
+  private List<Peer> missing() {
+    return all.values().stream().filter(peer -> !peer.isAlive || !peer.takesPart()).toList();
+  }
+
+  private boolean isTooMany(List<Peer> missing) {
+    return missing.size() > 1 && missing.size() > all.size() / BatchPlanner.SHARE;
+  }
+
+  private String describe(List<Peer> missing) {
+    return "%d of %d nodes do not take part (down, older or only Serf), and would all change at once at the end"
+        .formatted(missing.size(), all.size());
+  }
+
+  /**
+   * Returns why no other node may get the version now; empty if one may.
+   *
+   * @param isFinal whether only what does not end by itself counts
+   */
+  Optional<String> obstacle(boolean isFinal) {
+    List<Peer> missing = missing();
+    if (isTooMany(missing)) {
+      return Optional.of(describe(missing));
+    }
+    List<Place> waiting = places(peer -> peer.isAlive && !peer.isOffered);
+    BatchPlanner order = order();
+    if (!isFinal && !waiting.stream().allMatch(order::isLast)) {
+      return Optional.empty();
+    }
+    return waiting.stream()
+        .flatMap(place -> place.services().stream().flatMap(s -> last(order, place, s, isFinal)))
+        .findFirst();
+  }
+
+  /** Describes that a node has the only instance of a service in use; empty if it has not. */
+  private Stream<String> last(BatchPlanner order, Place place, String service, boolean isFinal) {
+    List<Peer> others =
+        all.values().stream()
+            .filter(peer -> peer.down.contains(service) && !peer.name.equals(place.node()))
+            .toList();
+    // The new version may repair what only fails, so such a node gets it first.
+    if (!order.isLast(place, service)
+        || (isFinal && others.stream().anyMatch(peer -> peer.isAlive && isRepairable(peer)))) {
+      return Stream.empty();
+    }
+    return Stream.of(
+        "only %s has %s in use, and would restart it; first bring it back on %s"
+            .formatted(
+                place.node(),
+                service,
+                others.stream().map(Peers::describeDown).collect(Collectors.joining(" or "))));
+  }
+
+  private static boolean isRepairable(Peer peer) {
+    return peer.answer != null && peer.answer.reason().isEmpty();
+  }
+
+  private static String describeDown(Peer peer) {
+    BatchResponse answer = peer.answer;
+    return !peer.isAlive
+        ? peer.name + " (failed)"
+        : answer == null || answer.reason().isEmpty()
+            ? peer.name
+            : "%s (%s)".formatted(peer.name, answer.reason());
+  }
+
+  /**
+   * Returns the nodes of the next turn. Between them may be others that have not answered yet, and
+   * take the version if they hear of it, so they count for the size of the turn. Who has the last
+   * instance of a service waits for others.
+   */
+  List<Place> choose() {
+    List<Place> waiting = new ArrayList<>(places(peer -> peer.isAlive && !peer.isOffered));
+    Set<String> known = waiting.stream().map(Place::node).collect(Collectors.toSet());
+    waiting.addAll(silentPlaces());
+    BatchPlanner order = order();
+    List<Place> free =
+        waiting.stream()
+            .sorted(ORDER)
+            .dropWhile(place -> !known.contains(place.node()) || order.isLast(place))
+            .takeWhile(place -> !order.isLast(place))
+            .toList();
+    int having = places(peer -> peer.isOffered).size();
+    return order.next(free, having).stream().filter(place -> known.contains(place.node())).toList();
+  }
+
+  /**
+   * Returns how often {@link #choose} finds nodes if all goes well, and the silent ones stay so.
+   */
+  int turnsLeft() {
+    List<Place> waiting = new ArrayList<>(places(peer -> !peer.isOffered));
+    Set<Place> known = Set.copyOf(waiting);
+    waiting.addAll(silentPlaces());
+    waiting.sort(ORDER);
+    return order().count(waiting, known::contains, places(peer -> peer.isOffered).size());
+  }
+
+  /** Returns the places that the nodes without an answer may have. */
+  List<Place> silentPlaces() {
+    List<Place> places = new ArrayList<>();
+    for (Peer peer : all.values()) {
+      if (peer.isSilent()) {
+        for (boolean usesKey : List.of(true, false)) {
+          places.add(peer.place(Window.position(peer.name, key, usesKey)));
+        }
+      }
+    }
+    return places;
+  }
+
+  /** Returns the position of the node before this one. */
+  String before(Place place) {
+    List<Place> all = silentPlaces();
+    all.addAll(places(peer -> true));
+    return all.stream()
+        .map(Place::position)
+        .filter(position -> position.compareTo(place.position()) < 0)
+        .max(Comparator.naturalOrder())
+        .orElse(Window.FIRST);
+  }
+
+  /** Returns an order in which also those count that the version may have taken out of use. */
+  BatchPlanner allInUse() {
+    return new BatchPlanner(
+        all.values().stream()
+            .map(peer -> peer.isOffered ? peer.place().inUse() : peer.place())
+            .toList());
+  }
+}

@@ -1,0 +1,407 @@
+package io.github.serfhandler.cluster.status;
+
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.TagProblem;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.util.Names;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * What is wrong with the cluster as one node sees it: nodes that failed or run apart, services
+ * without an instance in service, tags that cannot be read, instances that only the mass-loss guard
+ * keeps. Confined to one call of {@link #of}.
+ *
+ * <p>A node that sees no other has this one problem: whatever else it sees follows from that. A
+ * drained instance or a standby is no problem while others are in service. The reboot of a drained
+ * node is only a note for the first 15 minutes.
+ */
+public final class ClusterProblems {
+  /** The text of the problem of a node that is alone although it knows others. */
+  public static final String ALONE = "this node sees no other";
+
+  /** The text of the problem of nodes that have failed. */
+  static final String FAILED = "node failed";
+
+  private static final int MAX_NAMES = 3;
+
+  /**
+   * What is known beside the members. Immutable.
+   *
+   * @param reasons why instances are out of service
+   * @param known the nodes from before
+   * @param isFailedForOthers for nodes that have failed here, whether they have failed for all
+   *     others that were asked; without those about which nobody was asked
+   */
+  public record Evidence(
+      DownReasons reasons, KnownNodes known, Map<String, Boolean> isFailedForOthers) {
+    public Evidence {
+      isFailedForOthers = Map.copyOf(isFailedForOthers);
+    }
+  }
+
+  /** The instances of a service. */
+  private static final class Service {
+    int inService;
+
+    /** The nodes that have failed. */
+    final Set<String> failed = new TreeSet<>();
+
+    /** The alive nodes where it is out of service, with the reason; empty if it is not known. */
+    final Map<String, String> reasons = new TreeMap<>();
+
+    /** Those of them where it should be in service. */
+    final Set<String> broken = new TreeSet<>();
+
+    /** Whether all others are out of service, too, so that all stay in use. */
+    boolean isKept;
+
+    /** Returns whether somebody has drained all instances on alive nodes. */
+    boolean isDrained() {
+      return reasons.values().stream().allMatch(reason -> reason.startsWith("drained"));
+    }
+
+    /** Returns whether all instances are drained, which changes nothing. */
+    boolean isInUse() {
+      return isKept && isDrained();
+    }
+
+    void add(ServiceRegistration service, Node node, DownReasons all) {
+      String reason =
+          all.of(service.product(), service.service(), node.instance(service)).orElse("");
+      reasons.put(node.name(), reason);
+      // Where nobody answers, nobody checks: somebody has set the tag.
+      if (!reason.isEmpty() && !DownReasons.isPlanned(reason) && !service.isStandby()) {
+        broken.add(node.name());
+      }
+    }
+
+    String reason(Collection<String> nodes) {
+      String known =
+          nodes.stream()
+              .filter(node -> !reasons.getOrDefault(node, "").isEmpty())
+              .limit(MAX_NAMES)
+              .map(node -> (nodes.size() == 1 ? "" : node + ": ") + reasons.get(node))
+              .collect(Collectors.joining("; "));
+      return known.isEmpty() ? "a check fails, or it is drained" : known;
+    }
+  }
+
+  private final Snapshot snapshot;
+  private final Evidence evidence;
+  private final long now;
+  private final List<Problem> problems = new ArrayList<>();
+  private final Set<String> failed = new TreeSet<>();
+
+  /** The number of other alive nodes. */
+  private int alive;
+
+  private ClusterProblems(Snapshot snapshot, Evidence evidence, long now) {
+    this.snapshot = snapshot;
+    this.evidence = evidence;
+    this.now = now;
+  }
+
+  /**
+   * Returns the problems that a node sees.
+   *
+   * @param now in milliseconds since 1970
+   */
+  public static List<Problem> of(Snapshot snapshot, Evidence evidence, long now) {
+    ClusterProblems found = new ClusterProblems(snapshot, evidence, now);
+    found.addAll();
+    return List.copyOf(found.problems);
+  }
+
+  private void addAll() {
+    Set<String> renamed = AbsentNodes.renamed(snapshot.catalog());
+    for (Node node : snapshot.catalog().nodes()) {
+      // Serf can take this node itself for one that leaves.
+      boolean isSelf = node.name().equals(snapshot.self());
+      alive += node.status() == MemberStatus.ALIVE && !isSelf ? 1 : 0;
+      if (node.status() == MemberStatus.FAILED && !renamed.contains(node.name())) {
+        failed.add(node.name());
+      }
+    }
+    if (!addAlone()) {
+      addApart();
+      addServices();
+      addGuard();
+      problems.addAll(ForgottenDrains.of(snapshot.catalog(), evidence.reasons, now));
+    }
+    addTags();
+    if (alive > KnownNodes.MAX_NODES) {
+      problems.add(
+          Problem.of(Problem.Severity.NOTE, Kind.NODE, "status does not cover all nodes")
+              .because(
+                  "it queries at most %d of the %d other nodes"
+                      .formatted(KnownNodes.MAX_NODES, alive))
+              .fix("monitor the metrics of each node"));
+    }
+  }
+
+  private boolean addAlone() {
+    Map<String, String> lost = evidence.known.lost();
+    if (alive > 0 || (failed.isEmpty() && lost.isEmpty())) {
+      return false;
+    }
+    Problem alone = Problem.critical(Kind.NODE, ALONE).on(List.of(snapshot.self()));
+    if (lost.isEmpty()) {
+      problems.add(alone.because(Names.of(failed) + " failed").fix(PassResult.CUT_OFF_REMEDY));
+      return true;
+    }
+    long since = evidence.known.since(lost.keySet());
+    if (now - since < KnownNodes.JOIN_MILLIS) {
+      problems.add(
+          Problem.warning(Kind.NODE, ALONE)
+              .because(
+                  "its Serf agent has restarted and not yet rejoined " + Names.of(lost.keySet()))
+              .fix("wait a few seconds")
+              .on(List.of(snapshot.self())));
+      return true;
+    }
+    Map<String, String> apart = evidence.known.apart(now);
+    problems.add(
+        alone
+            .because("it saw " + Names.of(lost.keySet()) + " until " + Instant.ofEpochMilli(since))
+            .fix(PassResult.CUT_OFF_REMEDY + "; then run: " + join(apart.isEmpty() ? lost : apart))
+            .found(since));
+    return true;
+  }
+
+  private static String join(Map<String, String> nodes) {
+    return "serf join " + nodes.values().iterator().next();
+  }
+
+  private void addApart() {
+    Map<String, String> apart = evidence.known.apart(now);
+    if (!apart.isEmpty()) {
+      problems.add(
+          Problem.critical(Kind.NODE, "Serf runs there, but apart from this cluster")
+              .because("they were members before, and did not find the others after a restart")
+              .fix("unless they belong to another cluster now, run: " + join(apart))
+              .on(apart.keySet())
+              .found(evidence.known.since(apart.keySet())));
+    }
+  }
+
+  /** Adds what is wrong with services, and the failed nodes. */
+  private void addServices() {
+    Map<Set<String>, List<String>> lost = new LinkedHashMap<>(); // By the nodes that had them.
+    List<String> reduced = new ArrayList<>();
+    Map<String, RotationCount> inUse = RotationCount.of(snapshot.catalog());
+    List<Problem> drained = new ArrayList<>();
+    List<Problem> out = new ArrayList<>();
+    List<Problem> broken = new ArrayList<>();
+    services()
+        .forEach(
+            (name, service) -> {
+              RotationCount count = inUse.getOrDefault(name, new RotationCount(0, 0));
+              if (service.inService == 0 && service.reasons.isEmpty()) {
+                lost.computeIfAbsent(service.failed, nodes -> new ArrayList<>()).add(name);
+              } else if (service.inService == 0) {
+                (service.isInUse() ? drained : out).add(out(name, service, count));
+              } else if (!service.broken.isEmpty()) {
+                broken.add(
+                    Problem.warning(Kind.SERVICE, name + " is out of service")
+                        .because(service.reason(service.broken) + "; " + count)
+                        .fix("see each step: serf-handler why " + name)
+                        .naming(name)
+                        .on(service.broken));
+              }
+              if (service.inService > 0 && !service.failed.isEmpty()) {
+                reduced.add(name + " has " + count);
+              }
+            });
+    addShort(out, names -> Problem.critical(Kind.SERVICE, outText(names)));
+    addShort(drained, names -> Problem.warning(Kind.SERVICE, drainedText(names)));
+    addShort(
+        broken, names -> Problem.warning(Kind.SERVICE, Names.of(names) + " are out of service"));
+    Set<String> others = new TreeSet<>(failed);
+    lost.forEach(
+        (nodes, names) -> {
+          others.removeAll(nodes);
+          problems.add(
+              Problem.critical(Kind.SERVICE, outText(names))
+                  .because(nodes.size() == 1 ? "its node failed" : "all its nodes failed")
+                  .fix(remedy(nodes))
+                  .naming(names.size() == 1 ? names.get(0) : "")
+                  .on(nodes));
+        });
+    Set<String> rebooting = AbsentNodes.drained(snapshot.catalog(), others);
+    others.removeAll(rebooting);
+    problems.addAll(AbsentNodes.ofDrained(rebooting, evidence.known, now));
+    if (!others.isEmpty()) {
+      Problem failure =
+          isMajority() ? Problem.critical(Kind.NODE, FAILED) : Problem.warning(Kind.NODE, FAILED);
+      problems.add(
+          failure
+              .because(reduced.isEmpty() ? "no service is affected" : Names.of(reduced))
+              .fix(remedy(others))
+              .on(others));
+    }
+  }
+
+  /** Adds problems of one service each; many with the same nodes and remedy become one. */
+  private void addShort(List<Problem> found, Function<List<String>, Problem> summary) {
+    Map<List<Object>, List<Problem>> alike = new LinkedHashMap<>();
+    for (Problem one : found) {
+      String remedy = one.remedy().replace(" " + one.about(), "");
+      alike.computeIfAbsent(List.of(one.nodes(), remedy), key -> new ArrayList<>()).add(one);
+    }
+    for (List<Problem> some : alike.values()) {
+      if (some.size() <= MAX_NAMES) {
+        problems.addAll(some);
+        continue;
+      }
+      Problem first = some.get(0);
+      boolean isDrained = first.remedy().contains(" undrain "); // Without a name it means all.
+      problems.add(
+          summary
+              .apply(some.stream().map(Problem::about).toList())
+              .because(first.about() + ": " + first.reason())
+              .fix(isDrained ? first.remedy().replace(" " + first.about(), "") : first.remedy())
+              .naming(first.about())
+              .on(first.nodes()));
+    }
+  }
+
+  private Map<String, Service> services() {
+    Map<String, Service> services = new TreeMap<>();
+    for (Node node : snapshot.catalog().nodes()) {
+      if (node.status() != MemberStatus.ALIVE && !failed.contains(node.name())) {
+        continue;
+      }
+      for (ServiceRegistration one : node.services()) {
+        Service service =
+            services.computeIfAbsent(one.product() + "/" + one.service(), name -> new Service());
+        if (node.status() == MemberStatus.FAILED) {
+          service.failed.add(node.name());
+        } else if (one.down()) {
+          service.add(one, node, evidence.reasons);
+          service.isKept = snapshot.catalog().isAllDown(one.product(), one.service());
+        } else {
+          service.inService++;
+        }
+      }
+    }
+    return services;
+  }
+
+  /** Returns the problem of a service that no alive node has in service. */
+  private static Problem out(String name, Service service, RotationCount count) {
+    Set<String> nodes = new TreeSet<>(service.failed);
+    nodes.addAll(service.reasons.keySet());
+    String reason =
+        service.reason(service.reasons.keySet())
+            + "; "
+            + (service.isKept && !service.isInUse()
+                ? "%d of %d still get requests, as no other is left"
+                    .formatted(count.used(), count.all())
+                : count);
+    Problem problem =
+        service.isInUse()
+            ? Problem.warning(Kind.SERVICE, drainedText(List.of(name)))
+            : Problem.critical(Kind.SERVICE, outText(List.of(name)));
+    return problem
+        .because(
+            service.failed.isEmpty() ? reason : Names.of(service.failed) + " failed; " + reason)
+        .fix(
+            service.isDrained()
+                ? "bring it back there: serf-handler undrain " + name
+                : "see each step: serf-handler why " + name)
+        .naming(name)
+        .on(nodes);
+  }
+
+  private static String drainedText(List<String> services) {
+    return "all instances of " + Names.of(services) + " are drained, so they stay in use";
+  }
+
+  private static String outText(List<String> services) {
+    return "no instance of " + Names.of(services) + " is in service";
+  }
+
+  /** Returns whether half of the nodes have failed, so that this one may be the cause. */
+  private boolean isMajority() {
+    return failed.size() > alive;
+  }
+
+  private String remedy(Set<String> nodes) {
+    List<String> running = nodes.stream().filter(evidence.known::isOpen).toList();
+    if (!running.isEmpty()) {
+      return "Serf runs on "
+          + Names.of(running)
+          + ": compare its key (encrypt_key) with that of the others, and open its port for UDP;"
+          + " if it hangs, restart it";
+    }
+    if (isMajority()) {
+      return "check the network between them and this node, and their keys: serf keys -list";
+    }
+    List<String> seen =
+        nodes.stream()
+            .filter(node -> !evidence.isFailedForOthers.getOrDefault(node, true))
+            .toList();
+    if (!seen.isEmpty()) {
+      return "check the network between this node and " + Names.of(seen) + ": others reach it";
+    }
+    if (nodes.size() > 1) {
+      // Serf no longer looks for nodes that were removed: two halves would never join again.
+      return "check the network between them and this node; where it works, start the Serf agent"
+          + " again";
+    }
+    String name = nodes.iterator().next();
+    return "start its Serf agent again"
+        + (evidence.isFailedForOthers.containsKey(name)
+            ? "; if it is gone for good, run: serf force-leave "
+                + (NameRules.isLegal(name) ? name : "NAME")
+            : "");
+  }
+
+  /** Adds the instances that the files still show; the others return, or end, within seconds. */
+  private void addGuard() {
+    long retained =
+        snapshot.view().retained().stream().filter(one -> one.cause().isOutOfSight()).count();
+    if (retained > 0) {
+      problems.add(
+          Problem.warning(Kind.GUARD, "files show instances whose nodes are out of sight")
+              .because(
+                  "the mass-loss guard keeps "
+                      + retained
+                      + " of them until they return or their time is over")
+              .on(List.of(snapshot.self())));
+    }
+  }
+
+  private void addTags() {
+    Map<String, Set<String>> nodes = new LinkedHashMap<>();
+    for (TagProblem problem : snapshot.catalog().problems()) {
+      nodes.computeIfAbsent(problem.finding(), text -> new TreeSet<>()).add(problem.node());
+    }
+    nodes.forEach(
+        (finding, names) ->
+            problems.add(
+                Problem.warning(Kind.TAGS, "a tag cannot be used")
+                    .because(finding)
+                    .fix(
+                        "correct it in the configuration of the Serf agent there, then run: systemctl kill --kill-who=main -s HUP serf")
+                    .on(names)));
+  }
+}

@@ -1,0 +1,371 @@
+package io.github.serfhandler.cluster.status;
+
+import static java.util.Objects.requireNonNull;
+
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.KnownNodes.Port;
+import io.github.serfhandler.cluster.status.NodeStatus.Keys;
+import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.util.Names;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * What the serf-handlers of all nodes answered to one question. Immutable.
+ *
+ * @param answers by the name of the node
+ * @param asked the nodes that should have answered; this one only for a command
+ * @param failed the members that had failed for this node then
+ * @param ports whether Serf runs where this node does not see it, by the name of the node
+ */
+public record ClusterStatus(
+    Map<String, NodeStatus> answers,
+    Set<String> asked,
+    Set<String> failed,
+    Map<String, Port> ports) {
+  /** Before the first question. */
+  public static final ClusterStatus NONE =
+      new ClusterStatus(Map.of(), Set.of(), Set.of(), Map.of());
+
+  public ClusterStatus {
+    answers = Map.copyOf(answers);
+    asked = Set.copyOf(asked);
+    failed = Set.copyOf(failed);
+    ports = Map.copyOf(ports);
+  }
+
+  /** Returns the same result without the silence of a node, because that silence is outdated. */
+  ClusterStatus heard(String node) {
+    if (!asked.contains(node) || answers.containsKey(node)) {
+      return this;
+    }
+    Set<String> others = new TreeSet<>(asked);
+    others.remove(node);
+    return new ClusterStatus(answers, others, failed, ports);
+  }
+
+  /** Returns the nodes that did not answer, or not like the others: they may do so in a moment. */
+  Set<String> incomplete() {
+    Set<String> nodes = silent();
+    different().values().forEach(nodes::addAll);
+    nodes.addAll(losses().keySet());
+    return nodes;
+  }
+
+  /** Returns the members that have failed for one node alone, by this node. */
+  private Map<String, Set<String>> losses() {
+    Map<String, Set<String>> found = new TreeMap<>();
+    answers.forEach(
+        (node, status) ->
+            status
+                .failed()
+                .names()
+                .forEach(name -> found.computeIfAbsent(name, of -> new TreeSet<>()).add(node)));
+    Map<String, Set<String>> losses = new TreeMap<>();
+    found.forEach(
+        (name, nodes) -> {
+          if (nodes.size() == 1 && answers.size() > 2 && !failed.contains(name)) {
+            losses.computeIfAbsent(nodes.iterator().next(), of -> new TreeSet<>()).add(name);
+          }
+        });
+    return losses;
+  }
+
+  /** Returns the nodes that accept the signed configuration of another fleet than most. */
+  private Set<String> strangers() {
+    Map<String, Set<String>> fleets = new TreeMap<>();
+    answers.forEach(
+        (node, status) -> {
+          if (!status.fleet().isEmpty()) {
+            fleets.computeIfAbsent(status.fleet(), of -> new TreeSet<>()).add(node);
+          }
+        });
+    Set<String> most =
+        fleets.values().stream().max(Comparator.comparingInt(Set::size)).orElse(Set.of());
+    Set<String> others = new TreeSet<>();
+    fleets.values().stream().filter(nodes -> !nodes.equals(most)).forEach(others::addAll);
+    return others;
+  }
+
+  /** Returns the nodes whose keys are not like those of the others, by product. */
+  private Map<String, Set<String>> different() {
+    Map<String, Map<String, Keys>> products = new TreeMap<>();
+    answers.forEach(
+        (node, status) ->
+            status
+                .keys()
+                .forEach(
+                    (product, keys) ->
+                        products
+                            .computeIfAbsent(product, name -> new TreeMap<>())
+                            .put(node, keys)));
+    Map<String, Set<String>> different = new TreeMap<>();
+    products.forEach(
+        (product, nodes) -> {
+          Set<String> found = different(nodes);
+          if (!found.isEmpty()) {
+            different.put(product, found);
+          }
+        });
+    return different;
+  }
+
+  /**
+   * Returns the nodes that lack what others have had for some seconds. If nothing is new, equally
+   * new keys must be equal, too: then the minority is wrong.
+   */
+  private static Set<String> different(Map<String, Keys> nodes) {
+    long settled = 0;
+    long newest = 0;
+    boolean isQuiet = true;
+    for (Keys keys : nodes.values()) {
+      settled = Math.max(settled, keys.versions() - keys.recent());
+      newest = Math.max(newest, keys.versions());
+      isQuiet &= keys.recent() == 0;
+    }
+    Map<String, Integer> digests = new TreeMap<>();
+    for (Keys keys : nodes.values()) {
+      if (keys.versions() == newest) {
+        digests.merge(keys.digest(), 1, Integer::sum);
+      }
+    }
+    String common =
+        digests.entrySet().stream().max(Map.Entry.comparingByValue()).orElseThrow().getKey();
+    Set<String> different = new TreeSet<>();
+    for (Map.Entry<String, Keys> node : nodes.entrySet()) {
+      Keys keys = node.getValue();
+      if (keys.versions() < settled || (isQuiet && !keys.digest().equals(common))) {
+        different.add(node.getKey());
+      }
+    }
+    return different;
+  }
+
+  /** Returns the versions of configuration that are on their way. */
+  public List<RolloutProgress> rollouts() {
+    return RolloutProgress.latest(
+        answers.values().stream().flatMap(status -> status.rollouts().stream()).toList());
+  }
+
+  /** Returns when the first node found each problem, for {@link ProblemList#foundElsewhere}. */
+  public Map<String, Long> found() {
+    Map<String, Long> first = new HashMap<>();
+    for (NodeStatus status : answers.values()) {
+      status.found().forEach((problem, time) -> first.merge(problem, time, Math::min));
+    }
+    return first;
+  }
+
+  /** Returns the nodes that use services. */
+  Set<String> users() {
+    Set<String> users = new TreeSet<>(answers.keySet());
+    users.removeIf(node -> !requireNonNull(answers.get(node)).isUser());
+    return users;
+  }
+
+  /** Returns the nodes, with what this question has shown of them. */
+  public KnownNodes update(KnownNodes known) {
+    return known.answering(answers.keySet()).with(ports);
+  }
+
+  /**
+   * Returns whether the members that had failed for this node had failed for all others, too.
+   *
+   * @param self the name of this node
+   */
+  public Map<String, Boolean> isFailedForOthers(String self) {
+    Map<String, Boolean> result = new HashMap<>();
+    answers.forEach(
+        (node, status) -> {
+          for (String name : node.equals(self) ? Set.<String>of() : failed) {
+            boolean isFailed = status.failed().names().contains(name);
+            if (isFailed || !status.failed().more()) {
+              result.merge(name, isFailed, Boolean::logicalAnd);
+            }
+          }
+        });
+    return result;
+  }
+
+  /**
+   * Returns what is wrong on other nodes and between them.
+   *
+   * @param snapshot what this node sees now; a node that has failed since does not count
+   */
+  public List<Problem> problems(Snapshot snapshot) {
+    List<Problem> problems = new ArrayList<>();
+    addSilent(snapshot, problems);
+    different()
+        .forEach(
+            (product, nodes) -> {
+              nodes.removeIf(node -> tellsWhy(node, product) || !isAlive(node, snapshot));
+              if (!nodes.isEmpty()) {
+                problems.add(
+                    Problem.warning(Kind.CONFIG, "configuration of " + product + " is not in sync")
+                        .because("it is not like that of the other nodes")
+                        .fix("compare it: serf-handler config status " + product)
+                        .naming(product)
+                        .on(nodes));
+              }
+            });
+    losses()
+        .forEach(
+            (node, names) -> {
+              names.removeIf(name -> !isAlive(name, snapshot));
+              if (!names.isEmpty()) {
+                problems.add(
+                    Problem.warning(Kind.NODE, "it has lost members that other nodes reach")
+                        .because("failed only there: " + Names.of(names))
+                        .fix("check its network")
+                        .naming(node)
+                        .on(List.of(node)));
+              }
+            });
+    addForgotten(snapshot, problems);
+    Set<String> strangers = strangers();
+    if (!strangers.isEmpty()) {
+      problems.add(
+          Problem.critical(Kind.CONFIG, "config.fleet is not the same as on the other nodes")
+              .because("each side rejects what the other one has signed")
+              .fix(
+                  "set the same name on all nodes; if two clusters have joined by mistake, give each"
+                      + " its own encrypt_key")
+              .on(strangers));
+    }
+    answers.forEach(
+        (node, status) -> {
+          if (!node.equals(snapshot.self()) && isAlive(node, snapshot)) {
+            status.problems().forEach(problem -> problems.add(problem.on(List.of(node))));
+            if (status.others() > 0) {
+              problems.add(
+                  Problem.warning(Kind.NODE, "has more problems")
+                      .fix(NodeStatus.MORE)
+                      .naming(node)
+                      .on(List.of(node)));
+            }
+          }
+        });
+    return problems;
+  }
+
+  /** Returns whether a node itself tells what is wrong with its configuration of a product. */
+  private boolean tellsWhy(String node, String product) {
+    NodeStatus status = answers.get(node);
+    return status != null
+        && status.problems().stream()
+            .filter(problem -> problem.kind() == Kind.CONFIG)
+            .anyMatch(one -> one.about().equals(product) || one.about().startsWith(product + "/"));
+  }
+
+  /** Adds failed nodes that only others list: a Serf agent that restarts does not learn of them. */
+  private void addForgotten(Snapshot snapshot, List<Problem> problems) {
+    Map<String, Set<String>> forgotten = new TreeMap<>(); // By who lists them.
+    Set<String> seen = new TreeSet<>();
+    new TreeMap<>(answers)
+        .forEach(
+            (node, status) -> {
+              for (String name : status.failed().names()) {
+                if (snapshot.catalog().node(name).isEmpty() && seen.add(name)) {
+                  forgotten.computeIfAbsent(node, of -> new TreeSet<>()).add(name);
+                }
+              }
+            });
+    forgotten.forEach(
+        (node, names) ->
+            problems.add(
+                Problem.warning(Kind.NODE, ClusterProblems.FAILED)
+                    .because("%s lists it; Serf has restarted here since".formatted(node))
+                    .fix(
+                        "start its Serf agent again; if it is gone for good, run on %s: serf force-leave %s"
+                            .formatted(node, name(names)))
+                    .on(names)));
+  }
+
+  /**
+   * Returns the name for a command; names of several nodes, or with odd characters, are not for it.
+   */
+  static String name(Set<String> names) {
+    String first = names.iterator().next();
+    return names.size() == 1 && NameRules.isLegal(first) ? first : "NAME";
+  }
+
+  /** Adds the nodes that do not answer: their serf-handler has ended, or the network is cut. */
+  private void addSilent(Snapshot snapshot, List<Problem> problems) {
+    Set<String> silent = silent();
+    silent.removeIf(name -> !isAlive(name, snapshot));
+    if (silent.isEmpty()) {
+      return;
+    }
+    silent.removeAll(AbsentNodes.justRenamed(snapshot.catalog(), silent));
+    // In a reboot, serf-handler ends before Serf, and starts after it.
+    Set<String> rebooting = AbsentNodes.drained(snapshot.catalog(), silent);
+    rebooting.remove(snapshot.self());
+    silent.removeAll(rebooting);
+    problems.addAll(AbsentNodes.note(rebooting));
+    Set<String> unreachable = new TreeSet<>(silent);
+    unreachable.removeIf(name -> ports.get(name) != Port.CLOSED);
+    silent.removeAll(unreachable);
+    Set<String> others = new TreeSet<>(asked);
+    others.remove(snapshot.self());
+    if (!unreachable.isEmpty() && unreachable.size() == others.size()) {
+      // A node whose own interface is down does not notice that: its pings are not even sent.
+      problems.add(
+          Problem.critical(Kind.NODE, ClusterProblems.ALONE)
+              .because("Serf takes others for alive, but nothing reaches " + Names.of(unreachable))
+              .fix("check its own network")
+              .on(List.of(snapshot.self())));
+    } else if (!unreachable.isEmpty()) {
+      problems.add(
+          Problem.critical(Kind.NODE, "cannot be reached from " + snapshot.self())
+              .because("neither serf-handler nor Serf answers, though Serf takes it for alive")
+              .fix("check the network between the two")
+              .on(unreachable));
+    }
+    if (!silent.isEmpty()) {
+      problems.add(silent(silent));
+    }
+  }
+
+  /** Returns the nodes that should have answered, and did not. */
+  Set<String> silent() {
+    Set<String> silent = new TreeSet<>(asked);
+    silent.removeAll(answers.keySet());
+    return silent;
+  }
+
+  /**
+   * Returns the problem of nodes where serf-handler has run and does not answer. Only they know
+   * why, and a restart does not mend a wrong key.
+   */
+  public static Problem silent(Collection<String> nodes) {
+    return Problem.critical(Kind.NODE, "serf-handler does not answer")
+        .because(
+            "it has ended, hangs, or Serf rejects its key (rpc.auth); nobody checks the services"
+                + " there, or updates files and configuration")
+        .fix(
+            "start it if it was stopped, or give it the rpc_auth of its Serf agent; see which,"
+                + " there: systemctl status serf-handler")
+        .on(nodes);
+  }
+
+  private static boolean isAlive(String name, Snapshot snapshot) {
+    return snapshot
+        .catalog()
+        .node(name)
+        .filter(node -> node.status() == MemberStatus.ALIVE)
+        .isPresent();
+  }
+}

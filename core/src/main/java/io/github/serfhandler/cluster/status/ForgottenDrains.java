@@ -1,0 +1,81 @@
+package io.github.serfhandler.cluster.status;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.util.Names;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Finds the services that somebody has drained more than a day ago, by the reasons that their nodes
+ * give: {@code drained since 2026-11-25T08:30:00Z: by alice}. Stateless.
+ */
+final class ForgottenDrains {
+  private static final Pattern DRAINED = Pattern.compile("drained since (\\S+Z)(?::.*)?");
+
+  private ForgottenDrains() {}
+
+  /**
+   * Returns a note for the services of each such drain.
+   *
+   * @param now in milliseconds since 1970
+   */
+  static List<Problem> of(Catalog catalog, DownReasons reasons, long now) {
+    List<Problem> notes = new ArrayList<>();
+    for (Node node : catalog.nodes()) {
+      Map<String, Set<String>> byReason = new TreeMap<>();
+      for (ServiceRegistration one :
+          node.status() == MemberStatus.ALIVE ? node.down() : List.<ServiceRegistration>of()) {
+        reasons
+            .of(one.product(), one.service(), node.instance(one))
+            .filter(reason -> isOld(reason, now))
+            .ifPresent(
+                reason ->
+                    byReason
+                        .computeIfAbsent(reason, same -> new TreeSet<>())
+                        .add(one.product() + "/" + one.service()));
+      }
+      byReason.forEach(
+          (reason, names) ->
+              notes.add(
+                  Problem.of(
+                          Severity.NOTE,
+                          Kind.SERVICE,
+                          "drained for more than a day: " + Names.of(names))
+                      .because(reason)
+                      .fix(
+                          "if it was forgotten, run there: serf-handler undrain"
+                              + (names.size() == 1 && node.down().size() < node.services().size()
+                                  ? " " + Names.of(names)
+                                  : ""))
+                      .on(List.of(node.name()))));
+    }
+    return notes;
+  }
+
+  private static boolean isOld(String reason, long now) {
+    Matcher drained = DRAINED.matcher(reason);
+    try {
+      return drained.matches()
+          && Instant.parse(drained.group(1))
+              .isBefore(Instant.ofEpochMilli(now).minus(Duration.ofDays(1)));
+    } catch (DateTimeException e) {
+      return false; // Any member can give any reason.
+    }
+  }
+}

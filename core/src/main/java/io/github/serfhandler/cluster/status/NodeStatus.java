@@ -1,0 +1,361 @@
+package io.github.serfhandler.cluster.status;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.reachability.ConsumerReports;
+import io.github.serfhandler.config.ConfigStatus.ProductStatus;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.discovery.FailedMembers;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.ProblemList;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * How a node is: the answer of its serf-handler to the Serf query {@link #QUERY}, short enough for
+ * Serf. Immutable.
+ *
+ * @param version the version of its serf-handler
+ * @param problems its own problems, the worst first, as many as have room; reasons are cut if not
+ *     all have
+ * @param others the number of its other problems
+ * @param failed the members that have failed for it
+ * @param keys its configuration by product; without the products that have no room
+ * @param fleet the identity of the fleet whose signed configuration it accepts; empty for any
+ * @param rollouts the versions that are on their way, as far as it has heard of them
+ * @param isUser whether it uses services, and so has an answer to {@link ConsumerReports#QUERY}
+ * @param found when it found problems that other nodes see as well, as {@link ProblemList#found}
+ */
+public record NodeStatus(
+    String version,
+    List<Problem> problems,
+    int others,
+    FailedMembers failed,
+    Map<String, Keys> keys,
+    String fleet,
+    List<RolloutProgress> rollouts,
+    boolean isUser,
+    Map<String, Long> found) {
+  /** The name of the query. Its payload is the name of the node whose resident agent asks. */
+  public static final String QUERY = "node_status";
+
+  /** Where to find what had no room. */
+  static final String MORE = "see there: serf-handler status";
+
+  /** A command at the end of a remedy, which people copy. */
+  private static final Pattern COMMAND =
+      Pattern.compile("(?:^|: )((?:serf-handler|serf|systemctl) .*)$");
+
+  /** The commands that serf-handler advises. Another member can send any text. */
+  private static final Pattern KNOWN_COMMAND =
+      Pattern.compile(
+          "(?:serf-handler (?:status|why|checks|doctor|nodes|services|members|undrain|render --dry-run"
+              + "|tags (?:remove|list)|config (?:status|restore|rollback))"
+              + "|systemctl (?:status|start|restart|reload|reload-or-restart|enable --now)"
+              + " (?:serf-handler|serf|haproxy)|serf tags -delete down)(?: [\\w./:=@%,+-]+)*");
+
+  /** What no remedy needs, and a shell runs. */
+  private static final Pattern SHELL = Pattern.compile("[|&$`<>]");
+
+  /** Serf allows 1,024 with the name of the node and some numbers. */
+  private static final int MAX_BYTES = 880;
+
+  private static final int MAX_FAILED_BYTES = 100;
+  private static final int MAX_KEYS_BYTES = 300;
+  private static final int MAX_ROLLOUTS_BYTES = 150;
+  private static final int MAX_TIMES = 10;
+
+  /** The length of texts while all problems have room, and otherwise. */
+  private static final int WHOLE_TEXT = 600;
+
+  private static final int MAX_TEXT = 150;
+  private static final int MIN_TEXT = 40;
+  private static final int STEP = 10;
+  private static final int DIGEST_DIGITS = 8;
+
+  /**
+   * The configuration of a product. Immutable.
+   *
+   * @param digest equal on all nodes with the same keys
+   * @param versions the sum of the version numbers; lower on a node that lacks something
+   * @param recent how many of them came within the last seconds, so that others may lack them
+   */
+  public record Keys(String digest, long versions, int recent) {
+    static Keys of(ProductStatus status, int recent) {
+      String digest = status.digest();
+      return new Keys(
+          digest.substring(0, Math.min(DIGEST_DIGITS, digest.length())), status.versions(), recent);
+    }
+
+    private JsonArray json() {
+      return JsonArray.of(
+          JsonValue.of(digest), JsonValue.of(versions), JsonValue.of((long) recent));
+    }
+
+    private static Keys parse(JsonValue json) {
+      List<JsonValue> values = values(json, 3);
+      return new Keys(values.get(0).asText(), values.get(1).asLong(), (int) values.get(2).asLong());
+    }
+  }
+
+  public NodeStatus {
+    problems = List.copyOf(problems);
+    keys = Map.copyOf(keys);
+    rollouts = List.copyOf(rollouts);
+    found = Map.copyOf(found);
+  }
+
+  /** Creates that of a node that uses no service, and has found nothing in the cluster. */
+  public NodeStatus(
+      String version,
+      List<Problem> problems,
+      int others,
+      FailedMembers failed,
+      Map<String, Keys> keys,
+      String fleet,
+      List<RolloutProgress> rollouts) {
+    this(version, problems, others, failed, keys, fleet, rollouts, /* isUser= */ false, Map.of());
+  }
+
+  /** Returns the same with what the node sees of others; of the times the first that have room. */
+  NodeStatus seeing(boolean usesServices, Map<String, Long> times) {
+    Map<String, Long> fitting = new TreeMap<>();
+    int room = MAX_BYTES - payload().length - "'found':{},'uses':true,".length();
+    for (Map.Entry<String, Long> time : times.entrySet()) {
+      room -= ("'" + time.getKey() + "':" + time.getValue() + ",").length();
+      if (room >= 0 && fitting.size() < MAX_TIMES) {
+        fitting.put(time.getKey(), time.getValue());
+      }
+    }
+    return new NodeStatus(
+        version, problems, others, failed, keys, fleet, rollouts, usesServices, fitting);
+  }
+
+  /**
+   * Returns the status of a node, as far as it has room in an answer.
+   *
+   * @param known the nodes that it remembers: its Serf agent may have forgotten failed ones
+   */
+  static NodeStatus of(
+      String version,
+      List<Problem> problems,
+      Catalog catalog,
+      KnownNodes known,
+      Map<String, Keys> keys,
+      String fleet,
+      List<RolloutProgress> rollouts) {
+    Map<String, Keys> fitting = new TreeMap<>();
+    int room = MAX_KEYS_BYTES;
+    for (Map.Entry<String, Keys> product : new TreeMap<>(keys).entrySet()) {
+      room -= product.getKey().length() + product.getValue().json().compact().length() + 4;
+      if (room >= 0) {
+        fitting.put(product.getKey(), product.getValue());
+      }
+    }
+    FailedMembers listed = FailedMembers.of(catalog, MAX_FAILED_BYTES);
+    List<String> names = new ArrayList<>(listed.names());
+    if (!names.isEmpty()) {
+      names.removeAll(
+          AbsentNodes.renamed(catalog)); // The machine itself does not know its old name.
+    }
+    FailedMembers failed = new FailedMembers(names, listed.more() || known.hasForgottenFailures());
+    List<RolloutProgress> first = new ArrayList<>();
+    room = MAX_ROLLOUTS_BYTES;
+    for (RolloutProgress rollout : rollouts) {
+      room -= rollout.json().compact().getBytes(UTF_8).length + 1;
+      if (room >= 0 || first.isEmpty()) {
+        first.add(rollout);
+      }
+    }
+    NodeStatus none =
+        new NodeStatus(version, List.of(), problems.size(), failed, fitting, fleet, first);
+    for (int max = WHOLE_TEXT; max > MAX_TEXT; max -= MAX_TEXT) {
+      NodeStatus all = none.with(problems, max);
+      if (all.others == 0) {
+        return all;
+      }
+    }
+    NodeStatus status = none;
+    for (int max = MAX_TEXT; status.problems.isEmpty() && max >= MIN_TEXT; max -= STEP) {
+      status = none.with(problems, max);
+    }
+    return status;
+  }
+
+  /** Returns the same with as many of these problems as have room. */
+  private NodeStatus with(List<Problem> all, int maxText) {
+    NodeStatus status = this;
+    for (Problem problem : all) {
+      List<Problem> more = new ArrayList<>(status.problems);
+      more.add(shorten(problem, maxText));
+      NodeStatus next =
+          new NodeStatus(version, more, all.size() - more.size(), failed, keys, fleet, rollouts);
+      if (next.payload().length > MAX_BYTES) {
+        break;
+      }
+      status = next;
+    }
+    return status;
+  }
+
+  /** Cuts the texts; a command that is cut would do something else. */
+  private static Problem shorten(Problem problem, int max) {
+    return new Problem(
+        problem.severity(),
+        problem.kind(),
+        SafeText.shorten(problem.text(), max),
+        problem.remedy().isEmpty()
+            ? shortenBeforeRemedy(problem.reason(), max)
+            : SafeText.shorten(problem.reason(), max),
+        problem.remedy().length() > max ? MORE : problem.remedy(),
+        problem.about().length() > max ? "" : problem.about(),
+        List.of(),
+        problem.since());
+  }
+
+  /** Cuts the message of an error, which has its remedy after the last semicolon. */
+  private static String shortenBeforeRemedy(String reason, int max) {
+    int start = reason.lastIndexOf("; ");
+    int length = reason.length() - start;
+    return start < 0 || length > max / 2
+        ? SafeText.shorten(reason, max)
+        : SafeText.shorten(reason.substring(0, start), max - length) + reason.substring(start);
+  }
+
+  /** Returns the answer that {@link #parse} reads. */
+  public byte[] payload() {
+    JsonObject.Builder json =
+        JsonObject.builder()
+            .put("version", version)
+            .put("problems", JsonArray.of(problems.stream().map(NodeStatus::json).toList()));
+    if (others > 0) {
+      json.put("others", others);
+    }
+    if (!failed.names().isEmpty()) {
+      json.put("failed", JsonArray.ofTexts(failed.names()));
+    }
+    if (failed.more()) {
+      json.put("more", true);
+    }
+    if (!fleet.isEmpty()) {
+      json.put("fleet", fleet);
+    }
+    if (!rollouts.isEmpty()) {
+      json.put("rollouts", JsonArray.of(rollouts.stream().map(RolloutProgress::json).toList()));
+    }
+    if (isUser) {
+      json.put("uses", true);
+    }
+    if (!found.isEmpty()) {
+      JsonObject.Builder times = JsonObject.builder();
+      found.forEach((problem, time) -> times.put(problem, (long) time));
+      json.put("found", times.build());
+    }
+    JsonObject.Builder products = JsonObject.builder();
+    keys.forEach((product, one) -> products.put(product, one.json()));
+    return json.put("keys", products.build()).build().compact().getBytes(UTF_8);
+  }
+
+  private static JsonArray json(Problem problem) {
+    return JsonArray.of(
+        JsonValue.of(problem.severity().word()),
+        JsonValue.of(problem.kind().word()),
+        JsonValue.of(problem.text()),
+        JsonValue.of(problem.reason()),
+        JsonValue.of(problem.remedy()),
+        JsonValue.of(problem.about()),
+        JsonValue.of(problem.since()));
+  }
+
+  private static Problem problem(JsonValue json) {
+    List<JsonValue> values = values(json, 7);
+    String severity = values.get(0).asText();
+    String kind = values.get(1).asText();
+    return new Problem(
+        Stream.of(Severity.values())
+            .filter(one -> one.word().equals(severity))
+            .findFirst()
+            .orElse(Severity.CRITICAL),
+        Stream.of(Kind.values())
+            .filter(one -> one.word().equals(kind))
+            .findFirst()
+            .orElse(Kind.AGENT), // Of a later version.
+        text(values.get(2)),
+        text(values.get(3)),
+        remedy(text(values.get(4))),
+        text(values.get(5)),
+        List.of(),
+        values.get(6).asLong());
+  }
+
+  /** Returns a remedy of another node, without a command that this program does not know. */
+  private static String remedy(String text) {
+    Matcher command = COMMAND.matcher(text);
+    boolean isKnown = !command.find() || KNOWN_COMMAND.matcher(command.group(1)).matches();
+    return isKnown && !SHELL.matcher(text).find() ? text : MORE;
+  }
+
+  private static List<JsonValue> values(JsonValue json, int count) {
+    List<JsonValue> values = json.asArray().elements();
+    if (values.size() < count) {
+      throw new RejectedException("expected " + count + " values, found " + values.size());
+    }
+    return values;
+  }
+
+  private static String text(JsonValue json) {
+    return SafeText.replace(json.asText(), ' ');
+  }
+
+  /**
+   * Reads an answer.
+   *
+   * @throws JsonException if it is no JSON like {@link #payload}
+   * @throws RejectedException if it lacks values
+   */
+  public static NodeStatus parse(byte[] payload) {
+    JsonValue json = JsonValue.parseMessage(payload);
+    List<Problem> problems = new ArrayList<>();
+    json.required("problems").asArray().forEach(one -> problems.add(problem(one)));
+    List<String> failed = new ArrayList<>();
+    json.member("failed")
+        .ifPresent(names -> names.asArray().forEach(name -> failed.add(name.asText())));
+    Map<String, Keys> keys = new TreeMap<>();
+    json.required("keys")
+        .asObject()
+        .members()
+        .forEach((product, one) -> keys.put(product, Keys.parse(one)));
+    List<RolloutProgress> rollouts = new ArrayList<>();
+    json.member("rollouts")
+        .ifPresent(all -> all.asArray().forEach(one -> rollouts.add(RolloutProgress.parse(one))));
+    Map<String, Long> found = new TreeMap<>();
+    json.member("found")
+        .map(times -> times.asObject().members())
+        .ifPresent(times -> times.forEach((problem, time) -> found.put(problem, time.asLong())));
+    return new NodeStatus(
+        json.required("version").asText(),
+        problems,
+        json.member("others").map(JsonValue::asLong).orElse(0L).intValue(),
+        new FailedMembers(failed, json.member("more").isPresent()),
+        keys,
+        json.member("fleet").map(JsonValue::asText).orElse(""),
+        rollouts,
+        json.member("uses").isPresent(),
+        found);
+  }
+}

@@ -1,0 +1,296 @@
+package io.github.serfhandler.config;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.FileStore.Part;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The record of a key. Immutable.
+ *
+ * <p>The first line of the file is a JSON object that lists the versions. One line for each content
+ * follows, see {@link JsonObject#line}; that of a deletion is empty.
+ *
+ * @param entries the versions, the newest first; at least one
+ * @param contents the content of each version
+ * @param access mode and owner of the file before the newest version, for the case that it is
+ *     missing, see {@link FileStore#access}; empty if there was none
+ */
+record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access) {
+  /** Maximum length of the older contents together. */
+  static final int MAX_HISTORY_BYTES = 1024 * 1024;
+
+  static final int MAX_ORIGIN = 128;
+
+  private static final long FORMAT = 1;
+
+  /** Length of the first line with 101 versions and the longest origins. */
+  private static final int MAX_LINE = 256 * 1024;
+
+  private static final int MAX_BYTES = MAX_LINE + Update.MAX_FILE_BYTES + MAX_HISTORY_BYTES + 1024;
+
+  /** A record is not as this program writes it. The message is the reason, without contents. */
+  static final class BrokenException extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    BrokenException(String reason) {
+      super(reason, null, false, false);
+    }
+  }
+
+  /** A record has a format that only later versions of this program know. */
+  static final class NewerFormatException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    NewerFormatException(long format) {
+      super("written by a newer version of serf-handler (format " + format + "); update this one");
+    }
+  }
+
+  /** Returns the record of a first version. */
+  static KeyHistoryFile of(Entry entry, byte[] content) {
+    return new KeyHistoryFile(List.of(entry), List.of(content), "");
+  }
+
+  /** Returns this record with the mode and owner of a file, unless that is missing. */
+  KeyHistoryFile withAccess(String present) {
+    return present.isEmpty() ? this : new KeyHistoryFile(entries, contents, present);
+  }
+
+  /**
+   * Reads a record; empty if there is none.
+   *
+   * @throws StoreException if it cannot be read, or is of a newer version of this program
+   */
+  static Optional<KeyHistoryFile> read(FileStore store, Path file) throws BrokenException {
+    // Never opens anything else: opening a pipe waits for its other end.
+    if (Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+      Optional<Part> part = store.readStart(file, MAX_BYTES);
+      try {
+        return part.isEmpty() ? Optional.empty() : Optional.of(parse(part.get()));
+      } catch (NewerFormatException e) {
+        throw new StoreException("cannot read", file, e);
+      }
+    }
+    if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+      throw new BrokenException("it is no regular file");
+    }
+    return Optional.empty();
+  }
+
+  private static int lineLength(byte[] bytes) {
+    for (int i = 0; i < bytes.length; i++) {
+      if (bytes[i] == '\n') {
+        return i;
+      }
+    }
+    return -1;
+  }
+
+  private static KeyHistoryFile parse(Part part) throws BrokenException, NewerFormatException {
+    byte[] bytes = part.bytes();
+    int line = lineLength(bytes);
+    if (line < 0 || line > MAX_LINE) {
+      throw new BrokenException("its first line does not end");
+    }
+    List<Entry> entries = new ArrayList<>();
+    List<byte[]> contents = new ArrayList<>();
+    String access = "";
+    int end = line;
+    try {
+      JsonObject object = JsonValue.parse(Arrays.copyOf(bytes, line)).asObject();
+      long format = object.required("format").asLong();
+      if (format > FORMAT) {
+        throw new NewerFormatException(format);
+      } else if (format != FORMAT) {
+        throw new BrokenException("it has another format than " + FORMAT);
+      }
+      access = text("access", object);
+      for (JsonValue listed : object.required("versions").asArray().elements()) {
+        Entry entry = parseEntry(listed.asObject());
+        if (!entries.isEmpty()
+            && !entries.get(entries.size() - 1).version().isNewerThan(entry.version())) {
+          throw new BrokenException("its versions are not in order");
+        }
+        entries.add(entry);
+        int start = end + 1;
+        end = start + entry.size(); // At most 1 MiB beyond the bytes.
+        if (end >= bytes.length) {
+          throw new BrokenException("it is shorter than its first line says");
+        }
+        contents.add(Arrays.copyOfRange(bytes, start, end));
+      }
+    } catch (JsonException | RejectedException e) {
+      throw new BrokenException(String.valueOf(e.getMessage()));
+    }
+    if (entries.isEmpty()) {
+      throw new BrokenException("it has no version");
+    }
+    if (end + 1 != part.size()) {
+      throw new BrokenException("it has another length than its first line says");
+    }
+    return new KeyHistoryFile(List.copyOf(entries), contents, access);
+  }
+
+  private static Entry parseEntry(JsonObject object) throws BrokenException {
+    boolean deleted = object.member("deleted").isPresent();
+    long size = object.required("bytes").asLong();
+    if (deleted ? size != 0 : size < 2 || size > Update.MAX_FILE_BYTES) {
+      throw new BrokenException("a length is not valid");
+    }
+    String signature = text("signature", object);
+    return new Entry(
+        new Version(object.required("version").asLong(), deleted, text("sha256", object)),
+        text("time", object),
+        text("origin", object),
+        signature.isEmpty() ? Optional.empty() : Optional.of(SignatureFormat.require(signature)),
+        (int) size,
+        text("order", object),
+        Authorship.of(object));
+  }
+
+  private static String text(String name, JsonObject object) {
+    Optional<JsonValue> member = object.member(name);
+    return member.isEmpty() ? "" : member.get().asText();
+  }
+
+  Entry newest() {
+    return entries.get(0);
+  }
+
+  /** Returns the index of a version; -1 if it is not in the record. */
+  int indexOf(Version version) {
+    for (int i = 0; i < entries.size(); i++) {
+      if (entries.get(i).version().equals(version)) {
+        return i;
+      }
+    }
+    return -1;
+  }
+
+  /**
+   * Returns the content of a version.
+   *
+   * @throws BrokenException if its hash is not the one in the first line
+   */
+  JsonObject content(int index) throws BrokenException {
+    try {
+      JsonObject content = JsonValue.parse(contents.get(index)).asObject();
+      if (content.sha256().equals(entries.get(index).version().sha256())) {
+        return content;
+      }
+    } catch (JsonException e) {
+      throw new BrokenException("a content is not JSON: " + e.getMessage());
+    }
+    throw new BrokenException("a content has another SHA-256 than its first line says");
+  }
+
+  /**
+   * Checks all contents.
+   *
+   * @throws RejectedException if the newest one cannot become a file
+   */
+  void check(Key key) throws BrokenException {
+    for (int i = entries.size() - 1; i >= 0; i--) {
+      Version version = entries.get(i).version();
+      if (!version.deleted()) {
+        JsonObject content = content(i);
+        if (i == 0) {
+          byte[] unused = Update.of(key, version.number(), content).fileBytes();
+        }
+      }
+    }
+  }
+
+  /**
+   * Returns this record with a newer version and at most so many older ones. A version with the
+   * same content replaces the newest one, so that repeating it does not push the others out. So
+   * does the same version in another order.
+   */
+  KeyHistoryFile with(Entry newest, byte[] content, int history) {
+    List<Entry> keptEntries = new ArrayList<>();
+    List<byte[]> keptContents = new ArrayList<>();
+    keptEntries.add(newest);
+    keptContents.add(content);
+    int bytes = 0;
+    Entry last = newest();
+    boolean isRepeated =
+        newest.version().hasContentOf(last.version()) && newest.order().equals(last.order());
+    int first = isRepeated || newest.version().equals(last.version()) ? 1 : 0;
+    for (int i = first; i < entries.size() && i < history + first; i++) {
+      bytes += contents.get(i).length;
+      if (bytes >= MAX_HISTORY_BYTES) {
+        break;
+      }
+      keptEntries.add(entries.get(i));
+      keptContents.add(contents.get(i));
+    }
+    return new KeyHistoryFile(List.copyOf(keptEntries), keptContents, access);
+  }
+
+  /** Returns the length of all contents together. */
+  int contentBytes() {
+    int bytes = 0;
+    for (byte[] content : contents) {
+      bytes += content.length;
+    }
+    return bytes;
+  }
+
+  /** Returns the bytes of the file. */
+  byte[] bytes() {
+    List<JsonValue> listed = new ArrayList<>(entries.size());
+    for (Entry entry : entries) {
+      JsonObject.Builder version =
+          JsonObject.builder()
+              .put("version", entry.version().number())
+              .put("time", entry.time())
+              .put("origin", entry.origin())
+              .put("bytes", entry.size());
+      if (entry.version().deleted()) {
+        version.put("deleted", true);
+      } else {
+        version.put("sha256", entry.version().sha256());
+      }
+      if (entry.signature().isPresent()) {
+        version.put("signature", entry.signature().get());
+      }
+      if (!entry.order().isEmpty()) {
+        version.put("order", entry.order());
+      }
+      listed.add(entry.authorship().addTo(version).build());
+    }
+    JsonObject.Builder first =
+        JsonObject.builder().put("format", FORMAT).put("versions", JsonArray.of(listed));
+    if (!access.isEmpty()) {
+      first.put("access", access);
+    }
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.writeBytes(first.build().compact().getBytes(StandardCharsets.UTF_8));
+    out.write('\n');
+    for (byte[] content : contents) {
+      out.writeBytes(content);
+      out.write('\n');
+    }
+    return out.toByteArray();
+  }
+
+  /** Returns an origin as a record stores it: one short line of printable characters. */
+  static String origin(String text) {
+    return SafeText.replace(text.substring(0, Math.min(text.length(), MAX_ORIGIN)), '?');
+  }
+}

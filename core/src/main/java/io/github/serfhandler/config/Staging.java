@@ -1,0 +1,80 @@
+package io.github.serfhandler.config;
+
+import io.github.serfhandler.config.ConfigStore.KeyState;
+import io.github.serfhandler.config.ConfigStore.StoredKey;
+import io.github.serfhandler.files.StoreException;
+import java.util.Optional;
+
+/**
+ * Lets the file of a key show a version that is not published yet, and the published one again. For
+ * the thread that has the {@link ConfigLock}. Stateless.
+ *
+ * <p>{@code KEY.turn} is written first, then the file. If a crash comes in between, the next access
+ * writes the file. The record stays as it is, so other nodes never get a lent version from here.
+ */
+final class Staging {
+  private final ConfigStore store;
+  private final ConfigFiles files;
+
+  Staging(ConfigStore store, ConfigFiles files) {
+    this.store = store;
+    this.files = files;
+  }
+
+  /**
+   * Shows a lent version. An edited file is replaced, as by an update, and a copy is kept.
+   *
+   * @return a message for the user if something is unusual
+   */
+  Optional<String> lend(Update update, LentVersion lent) {
+    Key key = update.key();
+    files.check(key);
+    StoredKey stored = store.read(key);
+    Version published = stored.record().map(record -> record.newest().version()).orElse(null);
+    if (published != null && published.number() >= lent.version().number()) {
+      throw new RejectedException("it has " + published + " by now");
+    }
+    if (stored.record().isEmpty() && stored.lent().isEmpty() && stored.file().isPresent()) {
+      throw new RejectedException(
+          files.name(files.file(key))
+              + " was not written by serf-handler; publish the key once without turns");
+    }
+    byte[] bytes = update.fileBytes();
+    files.prepareFile(key);
+    Optional<String> notice = store.restoreEdited(key, stored, lent.version());
+    files.writeLent(key, new StagingFile(lent, update.content()));
+    files.sync();
+    try {
+      files.writeFile(key, bytes, stored.access());
+      files.sync();
+    } catch (StoreException e) {
+      files.removeLent(key); // Otherwise the next access would write the file.
+      throw e;
+    }
+    return notice;
+  }
+
+  /**
+   * Shows the published version again. If somebody edited the file meanwhile, a copy is kept. If
+   * this fails, a further call does the rest.
+   *
+   * @param fault see {@link LentVersion}
+   * @return false if no version was lent
+   */
+  boolean giveBack(Key key, String fault) {
+    StoredKey stored = store.read(key);
+    if (!stored.isLent()) {
+      KeyState unused = store.complete(key, stored);
+      return false;
+    }
+    if (stored.isEdited()) {
+      files.keepEdited(key, stored.file().start());
+    }
+    StagingFile returned = stored.lent().orElseThrow().returned(fault);
+    files.writeLent(key, returned);
+    files.sync();
+    StoredKey next = new StoredKey(stored.record(), stored.file(), Optional.of(returned));
+    boolean unused = store.writeFile(key, next);
+    return true;
+  }
+}

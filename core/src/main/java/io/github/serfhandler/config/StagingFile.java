@@ -1,0 +1,93 @@
+package io.github.serfhandler.config;
+
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The file {@code KEY.turn}: a lent version with its content, or one that was given back.
+ * Immutable.
+ *
+ * @param content empty once it was given back
+ */
+record StagingFile(LentVersion lent, Optional<JsonObject> content) {
+  private static final long FORMAT = 1;
+  private static final int MAX_BYTES = Update.MAX_FILE_BYTES + 128 * 1024;
+
+  /** More are not kept: a node has some services, and each one some checks. */
+  private static final int MAX_BROKEN = 200;
+
+  /** Reads the file; empty if there is none, or it is not as this program writes it. */
+  static Optional<StagingFile> read(FileStore store, Path file) {
+    if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+      return Optional.empty();
+    }
+    try {
+      return store.read(file, MAX_BYTES).flatMap(bytes -> parse(JsonValue.parse(bytes).asObject()));
+    } catch (JsonException | RejectedException | ArithmeticException e) {
+      return Optional.empty(); // The file of the key counts as edited then.
+    }
+  }
+
+  private static Optional<StagingFile> parse(JsonObject object) {
+    if (object.required("format").asLong() != FORMAT) {
+      return Optional.empty();
+    }
+    Version version =
+        new Version(object.required("version").asLong(), false, object.required("sha256").asText());
+    Optional<JsonObject> content = object.member("content").map(JsonValue::asObject);
+    if (content.isPresent() && !content.get().sha256().equals(version.sha256())) {
+      return Optional.empty();
+    }
+    LentVersion lent =
+        new LentVersion(
+            version,
+            content.isPresent() ? Math.toIntExact(object.required("turn").asLong()) : 0,
+            object.required("position").asText(),
+            object.required("from").asText(),
+            object.member("fault").map(JsonValue::asText).orElse(""),
+            object.member("broken").map(StagingFile::texts).orElse(Set.of()));
+    return Optional.of(new StagingFile(lent, content));
+  }
+
+  private static Set<String> texts(JsonValue array) {
+    return array.asArray().elements().stream()
+        .map(JsonValue::asText)
+        .collect(Collectors.toUnmodifiableSet());
+  }
+
+  byte[] bytes() {
+    JsonObject.Builder object =
+        JsonObject.builder()
+            .put("format", FORMAT)
+            .put("version", lent.version().number())
+            .put("sha256", lent.version().sha256())
+            .put("turn", lent.turn())
+            .put("position", lent.position())
+            .put("from", lent.from());
+    if (!lent.fault().isEmpty()) {
+      object.put("fault", lent.fault());
+    }
+    if (!lent.brokenBefore().isEmpty()) {
+      object.put(
+          "broken",
+          JsonArray.ofTexts(lent.brokenBefore().stream().sorted().limit(MAX_BROKEN).toList()));
+    }
+    content.ifPresent(value -> object.put("content", value));
+    return (object.build().compact() + "\n").getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Returns this file after the version was given back. */
+  StagingFile returned(String fault) {
+    return new StagingFile(lent.returned(fault), Optional.empty());
+  }
+}

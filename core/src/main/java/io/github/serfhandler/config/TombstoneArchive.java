@@ -1,0 +1,138 @@
+package io.github.serfhandler.config;
+
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.WriteBatch;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * The old deletions of a node that has many keys: a line for each instead of a record, and nothing
+ * in memory. For the thread that has the {@link ConfigLock}; others may read.
+ *
+ * <p>A deletion is needed as long as any node may still have the key, for example one that is
+ * switched off. So it is never simply dropped when a node has too many keys. It moves here with its
+ * signature. If a node then comes back with the key, the deletion becomes a record again, and
+ * convergence sends it to that node.
+ *
+ * <p>The lines are in {@value #FILES} files by the hash of the key, so that finding one reads some
+ * kilobytes. Each file has a maximum length; beyond it, the oldest lines go. That is after some
+ * 100,000 deletions.
+ *
+ * <pre>shop/db 7 2026-11-25T08:30:00Z SIGNATURE</pre>
+ */
+final class TombstoneArchive {
+  private static final int FILES = 64;
+  private static final int MAX_BYTES = 256 * 1024;
+  private static final String UNSIGNED = "-";
+
+  private final FileStore store;
+  private final Path folder;
+  private final int maxBytes;
+
+  /** A deletion that moves to the archive. */
+  record Deletion(Key key, Entry entry) {}
+
+  /** Creates an archive in a folder that is created when it is needed. */
+  TombstoneArchive(FileStore store, Path folder) {
+    this(store, folder, MAX_BYTES);
+  }
+
+  TombstoneArchive(FileStore store, Path folder, int maxBytes) {
+    this.store = store;
+    this.folder = folder;
+    this.maxBytes = maxBytes;
+  }
+
+  /** Returns whether there is any deletion. */
+  boolean isUsed() {
+    return Files.exists(folder);
+  }
+
+  /** Returns the deletion of a key. */
+  Optional<Entry> find(Key key) {
+    return isUsed()
+        ? Optional.ofNullable(read(file(key)).get(key.toString())).flatMap(TombstoneArchive::parse)
+        : Optional.empty();
+  }
+
+  /** Adds deletions, the oldest first. */
+  void add(List<Deletion> deletions) {
+    Map<Path, List<Deletion>> byFile = new TreeMap<>();
+    for (Deletion deletion : deletions) {
+      byFile.computeIfAbsent(file(deletion.key()), file -> new ArrayList<>()).add(deletion);
+    }
+    WriteBatch batch = store.batch();
+    byFile.forEach(
+        (file, added) -> {
+          Map<String, String> lines = read(file);
+          for (Deletion deletion : added) {
+            // At the end, also if an older deletion of the same key is known.
+            String unused = lines.remove(deletion.key().toString());
+            lines.put(deletion.key().toString(), line(deletion));
+          }
+          batch.writePrivate(file, ByteBuffer.wrap(text(lines.values())));
+        });
+    batch.sync();
+  }
+
+  private Path file(Key key) {
+    return folder.resolve(Integer.toString(Math.floorMod(key.toString().hashCode(), FILES)));
+  }
+
+  /** Returns the lines of a file by key, the oldest first. */
+  private Map<String, String> read(Path file) {
+    Map<String, String> lines = new LinkedHashMap<>();
+    Optional<byte[]> bytes = store.read(file, maxBytes);
+    if (bytes.isPresent()) {
+      for (String line : new String(bytes.get(), StandardCharsets.US_ASCII).split("\n", -1)) {
+        lines.put(line.substring(0, Math.max(0, line.indexOf(' '))), line);
+      }
+      String unused = lines.remove("");
+    }
+    return lines;
+  }
+
+  private static String line(Deletion deletion) {
+    Entry entry = deletion.entry();
+    return "%s %d %s %s"
+        .formatted(
+            deletion.key(),
+            entry.version().number(),
+            entry.time(),
+            entry.signature().orElse(UNSIGNED));
+  }
+
+  /** Returns the newest lines that a file may have. */
+  private byte[] text(Iterable<String> lines) {
+    String text = String.join("\n", lines) + "\n";
+    int cut = text.length() > maxBytes ? text.indexOf('\n', text.length() - maxBytes - 1) + 1 : 0;
+    return text.substring(cut).getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** Returns the deletion in a line; empty if it is damaged. */
+  private static Optional<Entry> parse(String line) {
+    String[] parts = line.split(" ", -1);
+    long number = parts.length == 4 ? Version.parseNumber(parts[1]) : -1;
+    if (number < 0) {
+      return Optional.empty();
+    }
+    try {
+      Optional<String> signature =
+          parts[3].equals(UNSIGNED)
+              ? Optional.empty()
+              : Optional.of(SignatureFormat.require(parts[3]));
+      return Optional.of(
+          new Entry(Version.ofDeletion(number), parts[2], "an old deletion", signature, 0));
+    } catch (RejectedException e) {
+      return Optional.empty();
+    }
+  }
+}

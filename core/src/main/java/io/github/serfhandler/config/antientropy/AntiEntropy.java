@@ -1,0 +1,180 @@
+package io.github.serfhandler.config.antientropy;
+
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Version;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.random.RandomGenerator;
+
+/**
+ * The algorithm that brings all nodes of a cluster to the same newest configuration. Not
+ * thread-safe.
+ *
+ * <p>A state machine: its input is what this node stores and what it receives, its output are calls
+ * of {@link GossipNetwork}. It has no clock; each call passes the time in nanoseconds, which must
+ * not go back. The caller runs {@link #run} at {@link #nextDeadline}, which may change with every
+ * other call.
+ *
+ * <p>The order of the members of a content is compared apart; {@link ProductSync} says for whom.
+ *
+ * <p>No received message makes it throw, use more memory than the keys of this node justify, or
+ * send more than {@link AntiEntropySettings#RATE}.
+ */
+public final class AntiEntropy {
+  private final GossipSender sender;
+  private final SortedMap<String, ProductSync> products = new TreeMap<>();
+  private int first;
+
+  /**
+   * Creates the algorithm for a fleet of one node without products.
+   *
+   * @param random source of random numbers; must differ between nodes
+   */
+  public AntiEntropy(AntiEntropySettings settings, GossipNetwork network, RandomGenerator random) {
+    this.sender = new GossipSender(settings, network, random);
+  }
+
+  /**
+   * Sets the products of this node.
+   *
+   * @throws IllegalArgumentException for an illegal name; nothing is changed
+   */
+  public void subscribe(Set<String> names, long now) {
+    for (String name : names) {
+      String ignored = NameRules.requireLegal("product", name);
+    }
+    products.keySet().retainAll(names);
+    for (String name : names) {
+      if (!products.containsKey(name)) {
+        products.put(name, new ProductSync(name, sender, now));
+      }
+    }
+    first = 0;
+  }
+
+  /** Sets the number of alive members, including this one. In larger fleets nodes wait longer. */
+  public void fleet(int nodes) {
+    sender.fleet(nodes);
+  }
+
+  /**
+   * Records the revision of a key on this node: initially for all keys, then after each change from
+   * any source. Other products are ignored.
+   */
+  public void stored(String product, String key, Version revision, long now) {
+    ProductSync productSync = products.get(product);
+    if (productSync != null) {
+      productSync.stored(key, revision, now);
+    }
+  }
+
+  /**
+   * Records the order of the members of a key on this node, after each {@link #stored}.
+   *
+   * @param order as {@link io.github.serfhandler.config.Update#order} returns it
+   */
+  public void ordered(String product, String key, Version revision, String order, long now) {
+    ProductSync productSync = products.get(product);
+    if (productSync != null) {
+      productSync.ordered(key, revision.number(), order, now);
+    }
+  }
+
+  /** Removes a key of which this node has no revision any more, not even a deletion. */
+  public void removed(String product, String key, long now) {
+    ProductSync productSync = products.get(product);
+    if (productSync != null) {
+      productSync.removed(key, now);
+    }
+  }
+
+  /**
+   * Records an update or deletion from the network, whether or not this node applied it. Nobody
+   * needs to broadcast it again.
+   */
+  public void updateReceived(String product, String key, Version revision, long now) {
+    ProductSync productSync = products.get(product);
+    if (productSync == null || !productSync.received(key, revision, now)) {
+      sender.budget.received(now);
+    }
+  }
+
+  /** Broadcasts the revision of a key on this node soon, unless another node does so first. */
+  public void broadcast(String product, String key, long now) {
+    ProductSync productSync = products.get(product);
+    if (productSync != null) {
+      productSync.broadcast(key, now);
+    }
+  }
+
+  /**
+   * Handles a {@code config_digest} from the network.
+   *
+   * @param payload its content; ignored if it is invalid
+   */
+  public void digestReceived(byte[] payload, long now) {
+    if (!sender.isOwnDigest(payload, now)) {
+      try {
+        received(Digest.parse(payload), now);
+      } catch (RejectedException e) {
+        return; // Any member can send these.
+      }
+    }
+  }
+
+  /** As above for a payload that is already parsed, for simulations of many nodes. */
+  void digestReceived(byte[] payload, Digest digest, long now) {
+    if (!sender.isOwnDigest(payload, now)) {
+      received(digest, now);
+    }
+  }
+
+  private void received(Digest digest, long now) {
+    ProductSync productSync = products.get(digest.product());
+    if (productSync != null) {
+      productSync.receivedDigest(digest, now);
+    }
+  }
+
+  /** Sends digests soon: after a start, a reconnection or the return of a member. */
+  public void compareSoon(long now) {
+    for (ProductSync productSync : products.values()) {
+      productSync.compareSoon(now);
+    }
+  }
+
+  /** Returns the time of the next {@link #run}; {@link Long#MAX_VALUE} for never. */
+  public long nextDeadline() {
+    long next = Long.MAX_VALUE;
+    for (ProductSync productSync : products.values()) {
+      next = Math.min(next, productSync.next());
+    }
+    return next;
+  }
+
+  /** Does pending work: sends at most one message and may start pulls. */
+  public void run(long now) {
+    List<ProductSync> due = new ArrayList<>(1);
+    for (ProductSync productSync : products.values()) {
+      if (productSync.next() <= now) {
+        due.add(productSync);
+      }
+    }
+    // In turns, because the first product may use the whole send budget.
+    for (int i = 0; i < due.size(); i++) {
+      due.get((first + i) % due.size()).run(now);
+    }
+    first = (first + 1) % Math.max(1, products.size());
+  }
+
+  /** Returns for each product whether the last received digest differed from this node's data. */
+  public SortedMap<String, Boolean> outOfSync() {
+    SortedMap<String, Boolean> all = new TreeMap<>();
+    products.forEach((name, productSync) -> all.put(name, productSync.isOutOfSync()));
+    return all;
+  }
+}

@@ -1,0 +1,551 @@
+package io.github.serfhandler.config.antientropy;
+
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.antientropy.Digest.Item;
+import io.github.serfhandler.config.antientropy.KeyTable.KeySum;
+import io.github.serfhandler.config.antientropy.KeyTable.LocalKey;
+import io.github.serfhandler.config.antientropy.PersistentConflicts.Answer;
+import io.github.serfhandler.config.metadata.NodeMetadata;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Synchronises one product with the other nodes. Not thread-safe.
+ *
+ * <p>At the times of a {@link TrickleTimer} the node sends a digest: the sum of all keys or, if
+ * there are few, a list of them. A node with different data answers after a random delay, unless
+ * another node does so first:
+ *
+ * <ul>
+ *   <li>a different sum with the sums of its 16 parts or, for few keys, with a list;
+ *   <li>a list with missing or old keys with the updates themselves (repairs);
+ *   <li>a list with newer keys with its own list, so that others see what is missing here.
+ * </ul>
+ *
+ * <p>A deletion that is missing in the list of a node with too many keys is archived here, too,
+ * instead of sent: so all nodes are equal again.
+ *
+ * <p>Only prefixes are queued; the message is built when it is sent. A queued prefix is removed
+ * when another node sends the same. A node that has just sent something answers without the long
+ * delay of the others, so that one node of each side continues the exchange.
+ *
+ * <p>The order of the members travels with the text, and has a second table for fleets with nodes
+ * of 67d2ff01 or 5235e92d, which pass every content on sorted and would differ for ever if the
+ * order were in the first. Without it, a node that got a version from such a node, or was one,
+ * would keep other files than the rest; nodes of 4ed53701 send and expect it, too.
+ *
+ * <p>The nodes compare the orders in the same way as the contents, if those are equal. The second
+ * table has only the keys with another order than that of the names, and the hash of the order in
+ * place of the content. It sends no digests by itself: its sum is in those of the contents.
+ */
+final class ProductSync {
+  private static final int MAX_ANSWERS = 256;
+  private static final long NEVER = Long.MAX_VALUE;
+
+  /** Number of message delays after which a message has certainly arrived. */
+  private static final int ARRIVAL_DELAYS = 4;
+
+  /** So many digests after the start say so, unless another node has the same before. */
+  private static final int FIRST_DIGESTS = 3;
+
+  /** The pause between repairs of a key doubles this often at most. */
+  private static final int MAX_DOUBLINGS = 16;
+
+  /** Maximum length of an entry of a list; the second is for the rest of the item. */
+  private static final int LINE_LENGTH = 46;
+
+  private static final int LIST_LENGTH = HashPrefix.MAX_DIGITS + 8;
+
+  /** Stands for any order: who has sent an update has sent its order, too. */
+  private static final String ANY_ORDER = "f".repeat(64);
+
+  private final String product;
+
+  /** Compares the orders; null if this does so. */
+  private final @Nullable ProductSync orders;
+
+  private final GossipSender sender;
+  private final KeyTable keys = new KeyTable();
+  private final TrickleTimer trickle;
+  private final PullScheduler pulls;
+  private final PersistentConflicts conflicts;
+
+  /** Keys to broadcast, because another node does not have them. */
+  private final List<LocalKey> repairs = new ArrayList<>(0);
+
+  /** Keys to broadcast at once, in this order: this node alone has their new versions. */
+  private final Set<LocalKey> news = new LinkedHashSet<>(0);
+
+  /**
+   * Whether this node was the first to broadcast the last change that it found in a store. Then it
+   * does not wait for the next ones. Several nodes may follow the same store, and the others do.
+   */
+  private boolean isFirst;
+
+  /** Prefixes to answer, and whether the answer may be a list. */
+  private final Map<HashPrefix, Boolean> answers = new LinkedHashMap<>(2);
+
+  /** Number of keys that fit in a list. */
+  private final int leaf;
+
+  private long answersAt = NEVER;
+  private long repairsAt = NEVER;
+  private long talkingUntil = Long.MIN_VALUE;
+
+  /** Whether the digest of the timer has to be sent. */
+  private boolean digestDue;
+
+  /** How many of the next digests say that this node has just started. */
+  private int firstDigests = FIRST_DIGESTS;
+
+  /** Whether the last received digest differed from the local data. */
+  private boolean outOfSync;
+
+  ProductSync(String product, GossipSender sender, long now) {
+    this(product, true, new TrickleTimer(sender.settings, sender.delays(), now), sender);
+  }
+
+  private ProductSync(
+      String product, boolean hasOrders, TrickleTimer trickle, GossipSender sender) {
+    this.product = product;
+    this.orders = hasOrders ? new ProductSync(product, false, trickle, sender) : null;
+    this.sender = sender;
+    this.trickle = trickle;
+    this.pulls = new PullScheduler(product, sender);
+    this.conflicts = new PersistentConflicts(sender.settings.imax().toNanos());
+    int room = sender.settings.payload() - Digest.emptyLength(product, "", true) - LIST_LENGTH;
+    this.leaf = Math.max(1, Math.min(AntiEntropySettings.LEAF, room / LINE_LENGTH));
+  }
+
+  /** Records the revision of a key on this node. */
+  void stored(String name, Version revision, long now) {
+    long hash = KeyDigest.keyHash(name);
+    LocalKey key = keys.find(hash);
+    if (key != null && !key.name.equals(name)) {
+      if (key.name.compareTo(name) < 0) {
+        return;
+      }
+      remove(key);
+      key = null;
+    }
+    if (key == null) {
+      keys.add(new LocalKey(name, hash, revision, now));
+    } else if (key.revision.equals(revision)) {
+      return;
+    } else {
+      keys.update(key, revision);
+      key.updatedAt = now;
+      cancelRepair(key);
+    }
+    compareSoon(now);
+  }
+
+  /** Records the order of the members of a key; empty if it is that of the names. */
+  void ordered(String name, long number, String order, long now) {
+    ProductSync table = Objects.requireNonNull(orders);
+    if (order.isEmpty()) {
+      table.removed(name, now);
+    } else {
+      table.stored(name, orderOf(number, order), now);
+    }
+  }
+
+  /** Returns what the table of the orders has as the revision of a key. */
+  private static Version orderOf(long number, String order) {
+    return new Version(number, false, order + "0".repeat(ANY_ORDER.length() - order.length()));
+  }
+
+  /** Removes a key. */
+  void removed(String name, long now) {
+    LocalKey key = keys.find(KeyDigest.keyHash(name));
+    if (key != null && key.name.equals(name)) {
+      remove(key);
+      compareSoon(now);
+    }
+    if (orders != null) {
+      orders.removed(name, now);
+    }
+  }
+
+  private void remove(LocalKey key) {
+    cancelRepair(key);
+    news.remove(key);
+    keys.remove(key);
+  }
+
+  /** Broadcasts a key soon, unless another node does so first. */
+  void broadcast(String name, long now) {
+    LocalKey key = keys.find(KeyDigest.keyHash(name));
+    if (key == null || !key.name.equals(name) || key.repairPending) {
+      return;
+    }
+    // Only one node publishes the metadata of its instances, but all may do so at the same time.
+    boolean isMetadata = NodeMetadata.isKey(name);
+    key.isNews = !isMetadata;
+    if (isFirst && key.isNews) {
+      news.add(key);
+      return;
+    }
+    key.repairPending = true;
+    repairs.add(key);
+    repairsAt = Math.min(repairsAt, now + (isMetadata ? 0 : sender.delays().among()));
+  }
+
+  /** Sends a digest soon, because differences are likely. */
+  void compareSoon(long now) {
+    if (orders != null) {
+      orders.conflicts.reset();
+    }
+    conflicts.reset();
+    trickle.inconsistent(sender.delays(), now);
+  }
+
+  /** Records an update from the network; returns whether this node sent it. */
+  boolean received(String name, Version revision, long now) {
+    boolean ownOrder =
+        orders != null && orders.received(name, orderOf(revision.number(), ANY_ORDER), now);
+    LocalKey key = keys.find(KeyDigest.keyHash(name));
+    if (key == null || !key.name.equals(name) || key.revision.isNewerThan(revision)) {
+      return ownOrder;
+    }
+    boolean own = key.repairSent;
+    if (key.isNews) { // Of several that were first at the same time, about one stays so.
+      isFirst = own || (isFirst && sender.random.nextBoolean());
+    }
+    news.remove(key);
+    key.repairSent = false;
+    key.repairs += own ? 0 : 1;
+    key.updatedAt = now;
+    if (cancelRepair(key) && !own && !repairs.isEmpty() && !isTalking(now)) {
+      repairsAt = now + sender.delays().among(); // Another node sends the same repairs.
+    }
+    return own || ownOrder;
+  }
+
+  /** Returns whether a repair was pending. */
+  private boolean cancelRepair(LocalKey key) {
+    boolean pending = key.repairPending;
+    if (pending) {
+      LocalKey unused = takeRepair(repairs.indexOf(key));
+    }
+    if (repairs.isEmpty()) {
+      repairsAt = NEVER;
+    }
+    return pending;
+  }
+
+  private LocalKey takeRepair(int index) {
+    LocalKey key = repairs.get(index);
+    LocalKey last = repairs.remove(repairs.size() - 1);
+    if (last != key) {
+      repairs.set(index, last);
+    }
+    key.repairPending = false;
+    return key;
+  }
+
+  /** Handles a digest of another node. */
+  void receivedDigest(Digest digest, long now) {
+    ProductSync table = Objects.requireNonNull(orders);
+    if (digest.ofOrders()) {
+      table.received(digest, now);
+    } else if (received(digest, now) && digest.orders().isPresent()) {
+      Item item = Item.ofSum(HashPrefix.ALL, digest.orders().get());
+      table.received(new Digest(product, digest.node(), false, List.of(item)), now);
+    }
+  }
+
+  /** Returns whether this node has the same. */
+  private boolean received(Digest digest, long now) {
+    List<Item> different = new ArrayList<>();
+    KeySum all = null;
+    long more = 0;
+    for (Item item : digest.items()) {
+      KeySum mine = keys.sum(item.prefix());
+      if (mine.equals(item.sum())) {
+        receivedEqual(item.prefix(), now);
+      } else {
+        different.add(item);
+        long here = (long) item.sum().count() - mine.count();
+        more = Math.abs(here) > Math.abs(more) ? here : more;
+        all = item.prefix().equals(HashPrefix.ALL) ? item.sum() : all;
+      }
+    }
+    if (different.isEmpty()) {
+      return true;
+    }
+    outOfSync = true;
+    if (digest.hasStarted()) {
+      conflicts.reset();
+    }
+    Answer answer = all == null ? Answer.NORMAL : conflicts.received(all, now);
+    if (answer == Answer.NONE) {
+      return false;
+    }
+    if (answer == Answer.NORMAL && !conflicts.exist()) {
+      trickle.inconsistent(sender.delays(), now);
+    }
+    if (pulls.resolves(digest.node(), all, keys.sum(), more, different.size(), now)) {
+      return false;
+    }
+    for (Item item : different) {
+      if (item.lines().isPresent()) {
+        compare(item, item.lines().get(), digest, now);
+      } else if (repairs.size() <= leaf) {
+        answerSum(item, now);
+      }
+    }
+    return false;
+  }
+
+  private void receivedEqual(HashPrefix prefix, long now) {
+    boolean all = prefix.equals(HashPrefix.ALL);
+    boolean waited = answers.containsKey(prefix);
+    dropAnswer(prefix);
+    if (all || waited) {
+      talkingUntil = now;
+    }
+    if (all) {
+      trickle.consistent();
+      pulls.equal(keys.sum(), now);
+      outOfSync = false;
+      firstDigests = 0;
+    }
+  }
+
+  private void answerSum(Item item, long now) {
+    HashPrefix prefix = item.prefix();
+    if (isList(prefix) || prefix.digits() == HashPrefix.MAX_DIGITS) {
+      queueAnswer(prefix, true, now);
+      return;
+    }
+    dropAnswer(prefix);
+    // Most parts are equal, and sums are shorter than lists.
+    for (int i = 0; i < HashPrefix.FANOUT; i++) {
+      queueAnswer(prefix.child(i), false, now);
+    }
+  }
+
+  /** Answers a different list of a digest. Both lists are ordered by the hash of the key. */
+  private void compare(Item item, List<KeyDigest> theirs, Digest digest, long now) {
+    List<LocalKey> mine = keys.within(item.prefix());
+    List<LocalKey> missing = new ArrayList<>();
+    int at = 0;
+    for (KeyDigest line : theirs) {
+      while (at < mine.size() && Long.compareUnsigned(mine.get(at).line.key(), line.key()) < 0) {
+        missing.add(mine.get(at));
+        at++;
+      }
+      LocalKey key = null;
+      if (at < mine.size() && mine.get(at).line.key() == line.key()) {
+        key = mine.get(at);
+        at++;
+      }
+      if (key == null || line.isNewerThan(key.line)) {
+        request(item, line.key(), now);
+      } else if (key.line.isNewerThan(line)) {
+        queueRepair(key, digest.hasStarted(), now);
+      }
+    }
+    missing.addAll(mine.subList(at, mine.size()));
+    List<String> archived = new ArrayList<>();
+    for (LocalKey key : missing) {
+      if (digest.archives() && key.revision.deleted()) {
+        archived.add(key.name);
+      } else {
+        queueRepair(key, digest.hasStarted(), now);
+      }
+    }
+    if (!archived.isEmpty()) {
+      sender.network.archive(product, archived);
+    }
+  }
+
+  /**
+   * Queues a key that another node does not have, unless it was just sent. The pause grows, because
+   * the other node may reject the revision or be unable to store it. A start may have changed that.
+   */
+  private void queueRepair(LocalKey key, boolean hasStarted, long now) {
+    key.isNews = false; // From now on, messages with it may be repairs.
+    key.repairs = hasStarted ? 0 : key.repairs;
+    long arrival = ARRIVAL_DELAYS * sender.delays().delay();
+    long pause =
+        Math.min(arrival << Math.min(key.repairs, MAX_DOUBLINGS), sender.settings.imax().toNanos());
+    if (now - key.updatedAt < pause || key.repairPending) {
+      return;
+    }
+    key.repairPending = true;
+    repairs.add(key);
+    if (repairsAt == NEVER) {
+      repairsAt = now + answerDelay(now);
+    }
+  }
+
+  /** Answers a newer key with a list, which shows others what is missing here. */
+  private void request(Item item, long key, long now) {
+    HashPrefix prefix = item.prefix();
+    while (!isList(prefix) && prefix.digits() < HashPrefix.MAX_DIGITS) {
+      prefix = prefix.towards(key);
+    }
+    queueAnswer(prefix, true, now);
+  }
+
+  private void queueAnswer(HashPrefix prefix, boolean list, long now) {
+    if (answers.size() >= MAX_ANSWERS && !answers.containsKey(prefix)) {
+      return; // The next digest requests it again.
+    }
+    answers.merge(prefix, list, Boolean::logicalOr);
+    if (answersAt == NEVER) {
+      answersAt = now + answerDelay(now);
+    }
+  }
+
+  private void dropAnswer(HashPrefix prefix) {
+    if (answers.remove(prefix) != null && answers.isEmpty() && !digestDue) {
+      answersAt = NEVER;
+    }
+  }
+
+  private boolean isList(HashPrefix prefix) {
+    return keys.sum(prefix).count() <= leaf;
+  }
+
+  private boolean isTalking(long now) {
+    return now < talkingUntil;
+  }
+
+  private long answerDelay(long now) {
+    ResponseDelays delays = sender.delays();
+    return isTalking(now) ? delays.alone(delays.delay()) : delays.among();
+  }
+
+  /** Returns the time of the next {@link #run}. */
+  long next() {
+    long next = Math.min(pulls.next(), Math.min(answersAt, repairsAt));
+    next = news.isEmpty() ? next : Math.min(next, sender.budget.newsAt());
+    return orders == null ? next : Math.min(next, Math.min(trickle.next(), orders.next()));
+  }
+
+  /** Does pending work; sends at most one message. */
+  void run(long now) {
+    if (orders != null) {
+      orders.run(now);
+    }
+    if (orders != null && trickle.next() <= now && trickle.run(sender.delays(), now)) {
+      digestDue = true;
+      answersAt = Math.min(answersAt, now);
+    }
+    pulls.run(keys.sum(), now);
+    if (!news.isEmpty() && sender.budget.newsAt() <= now) {
+      LocalKey key = news.iterator().next();
+      news.remove(key);
+      sender.budget.sentNews(now);
+      send(key, now);
+      return;
+    }
+    if (Math.min(answersAt, repairsAt) > now) {
+      return;
+    }
+    long at = sender.nextAttempt(now, isTalking(now));
+    if (at > now) {
+      answersAt = answersAt <= now ? at : answersAt;
+      repairsAt = repairsAt <= now ? at : repairsAt;
+      return;
+    }
+    if (repairsAt <= answersAt || (!sendDigest(now) && repairsAt <= now)) {
+      sendRepair(now);
+    }
+  }
+
+  /** Broadcasts a random one of the pending keys, so that two nodes do not send the same. */
+  private void sendRepair(long now) {
+    LocalKey key = takeRepair(sender.random.nextInt(repairs.size()));
+    try {
+      send(key, now);
+    } finally {
+      // Also after a network failure, to avoid an endless loop.
+      repairsAt = repairs.isEmpty() ? NEVER : sender.budget.ownAt();
+    }
+  }
+
+  private void send(LocalKey key, long now) {
+    key.repairSent = true;
+    key.repairs++;
+    key.updatedAt = now;
+    continueExchange(now);
+    sender.sendRepair(product, key.name, now);
+  }
+
+  /** Sends a digest with as many queued prefixes as fit; returns false if there were none. */
+  private boolean sendDigest(long now) {
+    String node = sender.network.self();
+    boolean archives = sender.network.archivesDeletions();
+    Optional<KeySum> ordersSum =
+        digestDue && orders != null && orders.keys.sum().count() > 0
+            ? Optional.of(orders.keys.sum())
+            : Optional.empty();
+    int limit = sender.settings.payload() - (ordersSum.isPresent() ? Digest.ORDERS_LENGTH : 0);
+    int room = limit - Digest.emptyLength(product, node, archives);
+    List<Item> items = new ArrayList<>();
+    if (digestDue) {
+      // First, so that requests of others cannot prevent the own digest.
+      digestDue = false;
+      answers.remove(HashPrefix.ALL);
+      Item item = item(HashPrefix.ALL, true);
+      node = item.length() > room ? "" : node;
+      room = limit - Digest.emptyLength(product, node, archives) - item.length();
+      ordersSum = room < 0 ? Optional.empty() : ordersSum;
+      items.add(item);
+    }
+    Iterator<Map.Entry<HashPrefix, Boolean>> queued = answers.entrySet().iterator();
+    while (queued.hasNext() && items.size() < Digest.MAX_ITEMS) {
+      Map.Entry<HashPrefix, Boolean> one = queued.next();
+      Item item = item(one.getKey(), one.getValue());
+      int length = item.length();
+      if (length > room && items.isEmpty() && !node.isEmpty()) {
+        node = "";
+        room = limit - Digest.emptyLength(product, node, archives);
+      }
+      if (length > room) {
+        break;
+      }
+      items.add(item);
+      room -= length;
+      queued.remove();
+    }
+    if (!items.isEmpty()) {
+      boolean hasStarted = firstDigests > 0 && room >= Digest.STARTED_LENGTH;
+      firstDigests -= hasStarted ? 1 : 0;
+      Digest digest =
+          new Digest(product, orders == null, ordersSum, node, archives, hasStarted, items);
+      sender.sendDigest(digest.payload(), now);
+      continueExchange(now);
+    }
+    answersAt = answers.isEmpty() ? NEVER : sender.budget.ownAt();
+    return !items.isEmpty();
+  }
+
+  private Item item(HashPrefix prefix, boolean list) {
+    KeySum sum = keys.sum(prefix);
+    return sum.count() > (list ? leaf : 1)
+        ? Item.ofSum(prefix, sum)
+        : Item.ofLines(prefix, keys.within(prefix).stream().map(key -> key.line).toList());
+  }
+
+  /** After a sent message, this node continues the exchange with short delays. */
+  private void continueExchange(long now) {
+    talkingUntil = now + 2 * sender.delays().window();
+  }
+
+  boolean isOutOfSync() {
+    return outOfSync || (orders != null && orders.outOfSync);
+  }
+}

@@ -1,0 +1,116 @@
+package io.github.serfhandler.config.antientropy;
+
+/**
+ * Limits the rate of messages. Not thread-safe. There are three limits:
+ *
+ * <ul>
+ *   <li>The node's own messages are at least 1/rate apart.
+ *   <li>A small token bucket, filled with the rate, counts own messages and those of all other
+ *       nodes, so that the whole fleet stays within the capacity of gossip. After a long wait a
+ *       node may send one message nevertheless; otherwise one permanent sender would block all
+ *       others.
+ *   <li>Changes that only this node knows are not held up by the messages of others. After a pause,
+ *       {@link #NEWS_AT_ONCE} may be sent at once, then the rate.
+ * </ul>
+ */
+final class SendBudget {
+  private static final long SECOND = 1_000_000_000L;
+
+  /**
+   * Capacity of the bucket in seconds. Small, because the messages of others count only after their
+   * delay.
+   */
+  private static final double BURST = 0.25;
+
+  /** Maximum deficit in seconds: the effect of a flood ends after this time. */
+  private static final double DEBT = 2;
+
+  /** Minimum wait, plus two delays, before a message may be sent despite an empty bucket. */
+  private static final long MIN_WAIT = 4 * SECOND;
+
+  /** Gossip carries so many in its next rounds. */
+  private static final int NEWS_AT_ONCE = 16;
+
+  private final double burst;
+  private final double debt;
+  private final long gap;
+  private double tokens;
+  private long filledAt;
+  private long ownAt = Long.MIN_VALUE;
+
+  /** When the limit for changes would be as after a long pause. */
+  private long newsRestAt = Long.MIN_VALUE / 2;
+
+  private long waitingSince = Long.MAX_VALUE;
+  private long maxWait;
+
+  SendBudget(int rate) {
+    this.burst = Math.max(1, rate * BURST);
+    this.debt = rate * DEBT;
+    this.gap = SECOND / rate;
+    this.tokens = burst;
+    this.filledAt = Long.MIN_VALUE;
+  }
+
+  /** Counts a message of another node. */
+  void received(long now) {
+    take(now);
+  }
+
+  /** Counts an own message. */
+  void sent(long now) {
+    take(now);
+    ownAt = now + gap;
+    waitingSince = Long.MAX_VALUE;
+  }
+
+  /** Counts a change, besides {@link #sent}. */
+  void sentNews(long now) {
+    newsRestAt = Math.max(newsRestAt, now) + gap;
+  }
+
+  /** Returns when the next change may be sent. */
+  long newsAt() {
+    return newsRestAt - (NEWS_AT_ONCE - 1) * gap;
+  }
+
+  /** Returns when the limit for own messages allows the next one. */
+  long ownAt() {
+    return ownAt;
+  }
+
+  /**
+   * Returns when the bucket allows a message; {@code now} if it does.
+   *
+   * @param delays those of the fleet; in larger ones each node waits longer, so that all nodes that
+   *     send despite an empty bucket use half of the rate together
+   */
+  long sharedAt(long now, ResponseDelays delays) {
+    fill(now);
+    if (tokens >= 1) {
+      waitingSince = Long.MAX_VALUE;
+      return now;
+    }
+    if (waitingSince == Long.MAX_VALUE) {
+      waitingSince = now;
+      long together = 2 * gap * delays.nodes();
+      long least = Math.max(together, MIN_WAIT + 2 * delays.window());
+      maxWait = least / 2 + delays.alone(least);
+    } else if (now - waitingSince >= maxWait) {
+      return now;
+    }
+    return now + 1 + (long) ((1 - tokens) * gap);
+  }
+
+  private void take(long now) {
+    fill(now);
+    tokens = Math.max(-debt, tokens - 1);
+  }
+
+  private void fill(long now) {
+    if (filledAt != Long.MIN_VALUE) {
+      tokens = Math.min(burst, tokens + (double) (now - filledAt) / gap);
+    }
+    filledAt = now;
+  }
+}

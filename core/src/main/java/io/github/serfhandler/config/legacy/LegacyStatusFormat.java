@@ -1,0 +1,108 @@
+package io.github.serfhandler.config.legacy;
+
+import io.github.serfhandler.config.ConfigStatus;
+import io.github.serfhandler.config.ConfigStatus.KeyStatus;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.util.Optional;
+
+/**
+ * The query {@code config_status} in the first format. Nodes that know only this can be in the
+ * fleet until the last one is updated. Each node answers in the form in which it is asked.
+ * Stateless.
+ *
+ * <p>The question is JSON: {@code {}} for all products, {@code {"p":"shop"}} or {@code
+ * {"p":"shop","k":"db"}}. The answer has only four values for a product, and for a key:
+ *
+ * <pre>{@code
+ * {"v":12,"deleted":false,"hash":"…","drift":"edited","refused":13}
+ * }</pre>
+ *
+ * <p>{@code v} is -1 if the node does not have the key, and {@code hash} is the beginning of the
+ * SHA-256.
+ */
+public final class LegacyStatusFormat {
+  private static final int HASH_DIGITS = 16;
+
+  /** Stands for the end of a hash until {@link #complete} finds it. */
+  private static final String UNKNOWN = "0".repeat(48);
+
+  private LegacyStatusFormat() {}
+
+  /** Returns the question about a subject, see {@link ConfigStatus}. */
+  public static String question(String subject) {
+    JsonObject.Builder question = JsonObject.builder();
+    int slash = subject.indexOf('/');
+    if (!subject.isEmpty()) {
+      question.put("p", slash < 0 ? subject : subject.substring(0, slash));
+    }
+    if (slash >= 0) {
+      question.put("k", subject.substring(slash + 1));
+    }
+    return question.build().compact();
+  }
+
+  /** Returns whether an answer says that the node knows only questions of the first format. */
+  public static boolean isRequested(String answer) {
+    return answer.startsWith("error: not a question for a status");
+  }
+
+  public static boolean isQuestion(String question) {
+    return question.startsWith("{");
+  }
+
+  /** Returns the subject of a question. */
+  public static String subject(String question) {
+    try {
+      JsonValue json = JsonValue.parse(question);
+      String product = json.member("p").map(JsonValue::asText).orElse("");
+      return product + json.member("k").map(key -> "/" + key.asText()).orElse("");
+    } catch (JsonException e) {
+      throw new RejectedException("not a question for a status: " + e.getMessage());
+    }
+  }
+
+  public static JsonObject json(KeyStatus key) {
+    Optional<Version> version = key.version();
+    String hash = version.map(Version::sha256).orElse("");
+    JsonObject.Builder json =
+        JsonObject.builder()
+            .put("v", version.map(Version::number).orElse(-1L))
+            .put("deleted", version.map(Version::deleted).orElse(false))
+            .put("hash", hash.isEmpty() ? "" : hash.substring(0, HASH_DIGITS))
+            .put("drift", key.drift());
+    key.rejected().ifPresent(number -> json.put("refused", number));
+    return json.build();
+  }
+
+  public static boolean isAnswer(JsonObject key) {
+    return key.member("hash").isPresent();
+  }
+
+  public static KeyStatus key(JsonObject key) {
+    long number = key.required("v").asLong();
+    String hash = key.required("hash").asText();
+    return new KeyStatus(
+        number < 0
+            ? Optional.empty()
+            : Optional.of(
+                new Version(number, hash.isEmpty(), hash.isEmpty() ? "" : hash + UNKNOWN)),
+        key.member("drift").map(JsonValue::asText).orElse(""),
+        key.member("refused").map(JsonValue::asLong),
+        Optional.empty(),
+        false,
+        0,
+        "");
+  }
+
+  /** Returns the version of an answer, with the whole hash if a known version has this content. */
+  public static Version complete(Version version, Version known) {
+    String hash = version.sha256();
+    return hash.endsWith(UNKNOWN) && known.sha256().startsWith(hash.substring(0, HASH_DIGITS))
+        ? new Version(version.number(), false, known.sha256())
+        : version;
+  }
+}

@@ -1,0 +1,120 @@
+package io.github.serfhandler.config.metadata;
+
+import io.github.serfhandler.catalog.InstanceMetadata.Weights;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.client.MemberStatus;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Gives services the shares of the load that their applications have registered, so that files,
+ * templates and HAProxy show the same as DNS and Consul's API. Used by one thread.
+ *
+ * <p>What an application has registered counts, else the weight in the tags of its node, also while
+ * a check warns. Beside registered weights, an instance with neither counts {@code 1} as in Consul:
+ * the one with {@code Passing: 10} is meant to get ten times its load.
+ */
+final class ServiceWeights {
+  private static final Weights UNREGISTERED = new Weights(1, 1);
+
+  /**
+   * What the instances of a service have together. Immutable.
+   *
+   * @param isRegistered whether an application has registered weights
+   * @param max the largest weight
+   * @param isNoneLeft whether none has a share now
+   */
+  private record Total(boolean isRegistered, int max, boolean isNoneLeft) {
+    static Total of(ServiceRegistration one) {
+      Weights weights = ServiceWeights.of(one);
+      return new Total(
+          one.metadata().hasWeights(), weights.max(), weights.now(one.metadata()) == 0);
+    }
+
+    Total with(Total other) {
+      return new Total(
+          isRegistered || other.isRegistered,
+          Math.max(max, other.max),
+          isNoneLeft && other.isNoneLeft);
+    }
+  }
+
+  /** By product and service; empty if no application has registered weights. */
+  private Map<String, Map<String, Total>> totals = Map.of();
+
+  private final NodeChanges weighed = new NodeChanges(this::weighed);
+
+  /** Changes the services of these nodes, which are all of a cluster. */
+  void apply(List<Node> nodes) {
+    Map<String, Map<String, Total>> next = totals(nodes);
+    if (!next.equals(totals)) {
+      totals = next;
+      weighed.forget();
+    }
+    if (!next.isEmpty()) {
+      weighed.apply(nodes);
+    }
+  }
+
+  private static Map<String, Map<String, Total>> totals(List<Node> nodes) {
+    Map<String, Map<String, Total>> totals = new HashMap<>();
+    if (hasWeights(nodes)) {
+      for (Node node : nodes) {
+        if (isCounted(node)) {
+          for (ServiceRegistration one : node.services()) {
+            totals
+                .computeIfAbsent(one.product(), unseen -> new HashMap<>())
+                .merge(one.service(), Total.of(one), Total::with);
+          }
+        }
+      }
+    }
+    return totals;
+  }
+
+  private static boolean hasWeights(List<Node> nodes) {
+    for (Node node : nodes) {
+      for (ServiceRegistration one : node.services()) {
+        if (one.metadata().hasWeights()) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private static boolean isCounted(Node node) {
+    return node.status() == MemberStatus.ALIVE || node.status() == MemberStatus.FAILED;
+  }
+
+  private Node weighed(Node node) {
+    return isCounted(node) ? node.with(this::weighed) : node;
+  }
+
+  private ServiceRegistration weighed(ServiceRegistration one) {
+    Total total = totals.getOrDefault(one.product(), Map.of()).get(one.service());
+    if (total == null || !total.isRegistered()) {
+      return one;
+    }
+    Weights weights = of(one);
+    // If all others have no share either, one that warns still works.
+    int share = total.isNoneLeft() && weights.passing() > 0 ? 1 : weights.now(one.metadata());
+    return one.with(one.metadata().with(weights)).withWeight(scaled(share, total.max()));
+  }
+
+  /** Returns the weights of an instance beside others with registered ones. */
+  private static Weights of(ServiceRegistration one) {
+    return one.metadata().hasWeights() || one.weight() != ServiceRegistration.DEFAULT_WEIGHT
+        ? one.weights()
+        : UNREGISTERED;
+  }
+
+  /** Consul allows larger weights than load balancers do: then only the ratio stays. */
+  private static int scaled(int weight, int max) {
+    return max <= ServiceRegistration.MAX_WEIGHT || weight == 0
+        ? weight
+        : Math.max(1, weight * ServiceRegistration.MAX_WEIGHT / max);
+  }
+}

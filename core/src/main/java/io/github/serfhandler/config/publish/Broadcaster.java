@@ -1,0 +1,17 @@
+package io.github.serfhandler.config.publish;
+
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Update;
+
+/** Sends versions of this node's copy of the configuration to the other nodes. Thread-safe. */
+public interface Broadcaster {
+  /**
+   * Checks the size of an update.
+   *
+   * @throws TooLongException if no message has room for it
+   */
+  void requireSendable(Update update);
+
+  /** Sends the newest version of a key soon, unless another node does so first. */
+  void send(Key key);
+}

@@ -1,0 +1,227 @@
+package io.github.serfhandler.config.publish;
+
+import io.github.serfhandler.config.Announcement;
+import io.github.serfhandler.config.Authorship;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Preview;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonText;
+import io.github.serfhandler.json.JsonValue;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+
+/**
+ * Payload of an event or query about a key. Immutable. That of {@code config_updated}:
+ *
+ * <pre>{@code
+ * {"p": "product1", "k": "security", "v": 12, "c": {"user": "myUser"}, "s": "SIGNATURE"}
+ * }</pre>
+ *
+ * <p>Optional members are {@code s} (signature), {@code by} and {@code why} ({@link Authorship}),
+ * {@code q} (no answer wanted), {@code e} (the answer shall say which effects are not done) and
+ * {@code o} (the key belongs to a followed store). {@code config_deleted} has no {@code c}; {@code
+ * config_announced} has {@code h}, {@code n} and {@code f} instead, see {@link Announcement}.
+ * Unknown members are ignored.
+ *
+ * <p>{@link #parse} checks only the product: a node ignores messages of other products whatever
+ * they contain.
+ */
+public final class ConfigMessage {
+  /** Answer of a node that keeps another content with the same version number. */
+  public static final String CONFLICT = "ok\nanother content of this version is kept";
+
+  /** Begins the answer of a node that has stored an update and still has to do something for it. */
+  public static final String PENDING = "ok\npending: ";
+
+  /** Begins the answer of a node whose handler has to finish something before it can answer. */
+  public static final String BUSY = "error: busy";
+
+  private static final String NO_ANSWER = "q";
+  private static final String WITH_EFFECTS = "e";
+  private static final String FROM_STORE = "o";
+
+  private final String product;
+  private final JsonObject members;
+
+  private ConfigMessage(String product, JsonObject members) {
+    this.product = product;
+    this.members = members;
+  }
+
+  /** Reads a payload. */
+  public static ConfigMessage parse(byte[] payload) {
+    JsonValue value;
+    try {
+      value = JsonValue.parseMessage(payload);
+    } catch (JsonException e) {
+      throw new RejectedException("not JSON: " + e.getMessage());
+    }
+    if (!(value instanceof JsonObject object)) {
+      throw new RejectedException("not a JSON object with p, k, v and c");
+    }
+    return new ConfigMessage(Key.requireName("product", text("p", object)), object);
+  }
+
+  /** Returns the payload for an update, as an event or as a query that wants an answer. */
+  public static byte[] of(Update update) {
+    return of(update, true, false);
+  }
+
+  /** Returns the payload of a query whose answers can be {@link #PENDING}. */
+  public static byte[] withEffects(Update update) {
+    JsonObject.Builder message =
+        update.authorship().addTo(members(update.key(), update.version(), update.signature()));
+    update.content().ifPresent(content -> message.put("c", content));
+    return message.put(WITH_EFFECTS, true).build().compact().getBytes(StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Returns the payload for an update.
+   *
+   * @param wantsAnswer whether receivers of a query answer it
+   * @param fromStore whether the key belongs to a followed store
+   */
+  public static byte[] of(Update update, boolean wantsAnswer, boolean fromStore) {
+    JsonObject.Builder message =
+        update.authorship().addTo(members(update.key(), update.version(), update.signature()));
+    if (update.content().isPresent()) {
+      message.put("c", update.content().get());
+    }
+    if (fromStore) {
+      message.put(FROM_STORE, true);
+    }
+    if (!wantsAnswer) {
+      message.put(NO_ANSWER, true);
+    }
+    return message.build().compact().getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Returns the payload of {@code config_announced}. */
+  public static byte[] of(Announcement announcement) {
+    return announcement
+        .authorship()
+        .addTo(members(announcement.key(), announcement.version(), announcement.signature()))
+        .put("h", announcement.version().sha256())
+        .put("n", announcement.size())
+        .put("f", announcement.holder())
+        .build()
+        .compact()
+        .getBytes(StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Returns the payload of {@code config_preview}. It has the hash {@code h}, which is empty for a
+   * deletion, and the content only if there is room.
+   *
+   * @param signature over {@link Preview#SIGNED_TEXT}, so that nobody can publish with it
+   */
+  public static byte[] ofPreview(Update update, Optional<String> signature, boolean withContent) {
+    JsonObject.Builder message = members(update.key(), update.version(), signature);
+    if (withContent && update.content().isPresent()) {
+      message.put("c", update.content().get());
+    } else {
+      message.put("h", update.version().sha256());
+    }
+    return message.build().compact().getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Returns what a {@code config_preview} would do to this replica. */
+  public Preview preview(Replica replica) throws InterruptedException {
+    if (members.member("c").isPresent()) {
+      Update update = update();
+      return replica.preview(update.key(), update.version(), signature(), Optional.of(update));
+    }
+    String hash = text("h", members);
+    Version version = new Version(Update.number("v", members), hash.isEmpty(), hash);
+    return replica.preview(key(), version, signature(), Optional.empty());
+  }
+
+  private static JsonObject.Builder members(Key key, Version version, Optional<String> signature) {
+    JsonObject.Builder message =
+        JsonObject.builder()
+            .put("p", key.product())
+            .put("k", key.name())
+            .put("v", version.number());
+    return signature.isPresent() ? message.put("s", signature.get()) : message;
+  }
+
+  /** Returns the product of the key. */
+  public String product() {
+    return product;
+  }
+
+  /** Returns whether the sender of a query waits for answers. */
+  public boolean wantsAnswer() {
+    return members.member(NO_ANSWER).isEmpty();
+  }
+
+  /** Returns whether the sender understands {@link #PENDING}; others expect only {@code ok}. */
+  public boolean wantsEffects() {
+    return members.member(WITH_EFFECTS).isPresent();
+  }
+
+  /** Returns whether the key belongs to a followed store. */
+  public boolean isFromStore() {
+    return members.member(FROM_STORE).isPresent();
+  }
+
+  /** Returns the update of a {@code config_updated}. */
+  public Update update() {
+    Key key = key();
+    long number = Update.number("v", members);
+    JsonValue content = members.member("c").orElse(null);
+    if (content == null) {
+      throw new RejectedException("c is missing");
+    }
+    if (!(content instanceof JsonObject object)) {
+      throw new RejectedException("c is not an object");
+    }
+    return Update.of(key, number, object).withSignature(signature()).with(Authorship.of(members));
+  }
+
+  /** Returns the deletion of a {@code config_deleted}. */
+  public Update deletion() {
+    return Update.ofDeletion(key(), Update.number("v", members))
+        .withSignature(signature())
+        .with(Authorship.of(members));
+  }
+
+  /** Returns the content of a {@code config_announced}. */
+  public Announcement announcement() {
+    Key key = key();
+    Version version = new Version(Update.number("v", members), false, text("h", members));
+    long size = Update.number("n", members);
+    return new Announcement(
+        key, version, size, signature(), text("f", members), Authorship.of(members));
+  }
+
+  /** Returns the key. */
+  public Key key() {
+    return new Key(product, text("k", members));
+  }
+
+  private Optional<String> signature() {
+    return members.member("s").isEmpty() ? Optional.empty() : Optional.of(text("s", members));
+  }
+
+  private static String text(String name, JsonObject members) {
+    JsonValue value = members.member(name).orElse(null);
+    if (value == null) {
+      throw new RejectedException(name + " is missing");
+    }
+    if (!(value instanceof JsonText text)) {
+      throw new RejectedException(name + " is not a string");
+    }
+    return text.asText();
+  }
+
+  @Override
+  public String toString() {
+    return "a message about " + product;
+  }
+}

@@ -1,0 +1,86 @@
+package io.github.serfhandler.config.publish;
+
+import io.github.serfhandler.config.Entry;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.UpdateResult;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.json.JsonObject;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/**
+ * Publishes new versions of keys from this node: checks and stores a version here, and then sends
+ * it to the others. Thread-safe.
+ *
+ * <p>It asks nobody, so a new version follows the newest one that this node knows. If another node
+ * changes the key at the same moment, all nodes keep the same one of both, see {@link Version}.
+ */
+public final class LocalPublisher {
+  private final Replica replica;
+  private final Broadcaster broadcaster;
+  private final UnaryOperator<Update> signer;
+
+  /**
+   * Creates a publisher.
+   *
+   * @param signer signs an update if this node has a key for that; throws a {@link
+   *     RejectedException} if the nodes would not accept it
+   */
+  public LocalPublisher(Replica replica, Broadcaster broadcaster, UnaryOperator<Update> signer) {
+    this.replica = replica;
+    this.broadcaster = broadcaster;
+    this.signer = signer;
+  }
+
+  /**
+   * Publishes a content or a deletion. Can take as long as the rules for the key need.
+   *
+   * @param content empty to delete the key
+   * @param condition whether to do so, given the newest version; without one if there was never one
+   * @param origin how it came here, for the history
+   * @return false if the condition is not met, or another node was faster
+   * @throws RejectedException if the nodes would not accept it
+   * @throws TooLongException if no message has room for it
+   * @throws io.github.serfhandler.files.StoreException if a file cannot be written
+   */
+  public synchronized boolean publish(
+      Key key, Optional<JsonObject> content, Predicate<Optional<Version>> condition, String origin)
+      throws InterruptedException {
+    if (!replica.keeps(key.product())) {
+      throw new RejectedException(
+          "this node does not keep the configuration of %s, so it does not know the newest version; send the request to a node of %1$s, or run: serf-handler config publish"
+              .formatted(key.product()));
+    }
+    Optional<Entry> known = replica.store().entry(key);
+    Optional<Version> newest = known.map(Entry::version);
+    if (!condition.test(newest)) {
+      return false;
+    }
+    if (content.isEmpty() && newest.map(Version::deleted).orElse(true)) {
+      return true; // There is nothing to delete.
+    }
+    long next = newest.map(version -> version.number() + 1).orElse(1L);
+    Update update = Update.of(key, next, content);
+    if (known.isPresent() && known.get().hasContentOf(update) && replica.isAccepted(key)) {
+      return true; // Nothing to change.
+    }
+    if (replica.requiresTurns(key)) {
+      throw new RejectedException(
+          "changes of %s must go from node to node (config.rolling); run: serf-handler config %s"
+              .formatted(
+                  key,
+                  content.isPresent()
+                      ? "publish %s %s FILE --rolling".formatted(key.product(), key.name())
+                      : "delete %s %s --all-at-once".formatted(key.product(), key.name())));
+    }
+    Update signed = signer.apply(update);
+    broadcaster.requireSendable(signed);
+    UpdateResult result = replica.apply(signed, origin);
+    broadcaster.send(key);
+    return result.stored().equals(signed.version());
+  }
+}

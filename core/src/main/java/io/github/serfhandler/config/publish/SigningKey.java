@@ -1,0 +1,138 @@
+package io.github.serfhandler.config.publish;
+
+import io.github.serfhandler.config.FleetIdentity;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PublicKey;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.SignatureFormat;
+import io.github.serfhandler.config.Trust;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.util.Base64;
+
+/**
+ * An Ed25519 private key that signs updates. Immutable. Its text is a secret:
+ *
+ * <pre>{@code
+ * serf-handler private key
+ * NAME:BASE64 of PKCS#8 (RFC 8410)
+ * }</pre>
+ */
+public final class SigningKey {
+  private static final String HEAD = "serf-handler private key";
+  private static final String RULE =
+      "it is not a private key as `serf-handler config keygen` writes it";
+
+  private final String name;
+  private final PrivateKey key;
+  private final String fleet;
+
+  private SigningKey(String name, PrivateKey key, String fleet) {
+    this.name = name;
+    this.key = key;
+    this.fleet = fleet;
+  }
+
+  /**
+   * A new pair of keys. Immutable.
+   *
+   * @param text the text of the private key, a secret
+   * @param publicKey the key that other nodes trust
+   */
+  public record Pair(String text, PublicKey publicKey) {
+    @Override
+    public String toString() {
+      return publicKey.toString();
+    }
+  }
+
+  /**
+   * Creates a pair of keys.
+   *
+   * @param name identifies the publisher
+   */
+  public static Pair generate(String name) {
+    String legal = Key.requireName("the name of the key", name);
+    try {
+      KeyPair pair = KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
+      String secret = Base64.getEncoder().encodeToString(pair.getPrivate().getEncoded());
+      return new Pair(
+          HEAD + "\n" + legal + ":" + secret + "\n", new PublicKey(legal, pair.getPublic()));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this Java has no Ed25519", e);
+    }
+  }
+
+  /**
+   * Parses the text of a private key. It signs for a new fleet, see {@link #forFleet}.
+   *
+   * @throws IllegalArgumentException if it is not valid; the message contains nothing of the text
+   */
+  public static SigningKey parse(String text) {
+    String[] lines = text.strip().split("\n", -1);
+    int colon = lines[lines.length - 1].indexOf(':');
+    if (lines.length != 2 || !lines[0].strip().equals(HEAD) || colon < 0) {
+      throw new IllegalArgumentException(RULE);
+    }
+    try {
+      String name = Key.requireName("the name of the key", lines[1].substring(0, colon));
+      byte[] encoded = Base64.getDecoder().decode(lines[1].substring(colon + 1).strip());
+      KeyFactory factory = KeyFactory.getInstance("Ed25519");
+      PrivateKey key = factory.generatePrivate(new PKCS8EncodedKeySpec(encoded));
+      return new SigningKey(name, key, FleetIdentity.random());
+    } catch (GeneralSecurityException | IllegalArgumentException | RejectedException e) {
+      // Without the cause: it may quote the secret.
+      throw new IllegalArgumentException(RULE);
+    }
+  }
+
+  /** Returns this key for updates of the fleet with this {@link FleetIdentity}. */
+  public SigningKey forFleet(String identity) {
+    return new SigningKey(name, key, identity);
+  }
+
+  /**
+   * Returns this key for updates in the first format, which names no fleet. Nodes accept them as
+   * long as they have no {@code config.fleet}.
+   */
+  public SigningKey withoutFleet() {
+    return new SigningKey(name, key, SignatureFormat.NO_FLEET);
+  }
+
+  /** Returns the update with a signature of this key. */
+  public Update sign(Update update) {
+    return update.withSignature(sign(update.key(), update.version(), ""));
+  }
+
+  /**
+   * Returns the signature of a version that is lent and not published.
+   *
+   * @param turn who may take it, see {@link Trust#checkTurn}
+   */
+  public String signTurn(Key place, Version version, String turn) {
+    return sign(place, version, turn);
+  }
+
+  private String sign(Key place, Version version, String turn) {
+    try {
+      Signature signer = Signature.getInstance("Ed25519");
+      signer.initSign(key);
+      signer.update(SignatureFormat.signedBytes(fleet, place, version, turn));
+      return SignatureFormat.format(fleet, signer.sign());
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("cannot sign with the key " + name, e);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "the private key " + name;
+  }
+}

@@ -1,0 +1,14 @@
+package io.github.serfhandler.config.publish;
+
+/**
+ * An update is too long for gossip, and this node has no peer port from which others could fetch
+ * it. Nothing was sent; a retry does not help. The message is one line with the sizes and the fix.
+ */
+public final class TooLongException extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  /** Creates one. */
+  public TooLongException(String message) {
+    super(message);
+  }
+}

@@ -1,0 +1,273 @@
+package io.github.serfhandler.config.supervisor;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The process of a program that has the standard streams and the terminal of this one, and the
+ * processes that follow it. One thread starts, awaits and stops; any thread passes on signals.
+ *
+ * <p>Signals go to the program alone: a server ends its workers itself, in order. What it leaves
+ * behind when it is stopped, as a shell does, is ended afterwards, so that the next process finds
+ * its ports free.
+ */
+public final class Child {
+  /** The signals that Java handles itself. All others arrive only through the {@link Launcher}. */
+  public static final List<String> SIGNALS = List.of("HUP", "INT", "USR1", "USR2", "TERM", "WINCH");
+
+  /** The signals that usually end a program, and their numbers. */
+  private static final Map<String, Integer> ENDING =
+      Map.of("HUP", 1, "INT", 2, "QUIT", 3, "TERM", 15);
+
+  /** The time within which a signal for the process group reaches both Java and the launcher. */
+  private static final Duration SAME_SIGNAL = Duration.ofMillis(250);
+
+  private static final long POLL_MILLIS = 20;
+  private static final Duration AFTER_KILL = Duration.ofSeconds(5);
+
+  private final CommandLine command;
+  private final Duration killTimeout;
+  private final Consumer<String> log;
+
+  /** The descendants, from before the end of their parent: afterwards nobody finds them. */
+  private final Set<ProcessHandle> family = ConcurrentHashMap.newKeySet();
+
+  private volatile @Nullable Process process;
+
+  /** The number of the signal that has asked for the end; 0 before. */
+  private volatile int endSignal;
+
+  /** Whether {@link #stop} has been called for the present process. */
+  private volatile boolean isStopped;
+
+  /** When Java last received SIGINT directly, by {@link System#nanoTime}. */
+  private volatile long interruptedAt = System.nanoTime() - 2 * SAME_SIGNAL.toNanos();
+
+  /**
+   * Creates it without a process.
+   *
+   * @param killTimeout the time from SIGTERM to SIGKILL when it is stopped
+   */
+  public Child(CommandLine command, Duration killTimeout, Consumer<String> log) {
+    this.command = command;
+    this.killTimeout = killTimeout;
+    this.log = log;
+  }
+
+  /**
+   * Runs the program once with more variables, and returns its exit status. If the launcher can
+   * replace itself with the program, this returns 0 at once, and the program starts when the JVM
+   * has exited.
+   *
+   * @param started receives the program's process ID
+   */
+  public int run(Map<String, String> variables, LongConsumer started)
+      throws IOException, InterruptedException {
+    command.warnOfLimits(variables, log);
+    if (Launcher.canExec()) {
+      command.exec(variables);
+      started.accept(Launcher.pid());
+      return 0;
+    }
+    start(command.builder(variables));
+    Optional.ofNullable(process).ifPresent(now -> started.accept(now.pid()));
+    while (isRunning()) {
+      await(Duration.ofDays(1));
+    }
+    return finish();
+  }
+
+  public CommandLine command() {
+    return command;
+  }
+
+  /** Starts a process, unless a signal has asked for the end. */
+  synchronized void start(ProcessBuilder builder) {
+    try {
+      process = isEnding() ? process : builder.start();
+      isStopped = false;
+    } catch (IOException e) {
+      throw command.failure(
+          (e.getCause() == null ? e : e.getCause()).getMessage()
+              + "; check the file, and the limits of this process (ulimit -a)");
+    }
+  }
+
+  boolean isRunning() {
+    Process now = process;
+    return now != null && now.isAlive();
+  }
+
+  /** Returns whether a signal has asked for the end, so that nothing is started any more. */
+  boolean isEnding() {
+    return endSignal != 0;
+  }
+
+  /** Waits for this time, or until a running program ends. */
+  void await(Duration time) throws InterruptedException {
+    Process now = process;
+    if (now != null && now.isAlive()) {
+      boolean unused = now.waitFor(time.toNanos(), TimeUnit.NANOSECONDS);
+    } else {
+      TimeUnit.MILLISECONDS.sleep(Math.min(time.toMillis(), 100));
+    }
+  }
+
+  /** Returns the exit status of the ended program; 128 and the number if a signal has ended it. */
+  int status() {
+    Process now = process;
+    return now == null ? 128 + endSignal : now.exitValue();
+  }
+
+  /** Returns the same after the end of all that a signal should have ended. */
+  int finish() throws InterruptedException {
+    if (isEnding()) {
+      stop();
+    }
+    return status();
+  }
+
+  /** Forwards a signal that the launcher has received. */
+  public void relayed(String signal) {
+    boolean isFromTerminal = false;
+    if (signal.equals("INT") && isInForeground()) {
+      noteEnd(signal);
+      pause();
+      isFromTerminal = System.nanoTime() - interruptedAt < 2 * SAME_SIGNAL.toNanos();
+    }
+    forward(signal, isFromTerminal);
+  }
+
+  /**
+   * Handles one of the {@link #SIGNALS} that Java has received although a launcher relays signals.
+   * Usually the whole process group has received it, so the launcher relays it too.
+   */
+  public void receivedBesideLauncher(String signal) {
+    if (signal.equals("INT")) {
+      interruptedAt = System.nanoTime();
+    }
+    if (signal.equals("INT") || signal.equals("TERM")) {
+      pause();
+      if (!isEnding()) {
+        forward(signal, /* isFromTerminal= */ false);
+      }
+    }
+  }
+
+  /** Forwards one of the {@link #SIGNALS}, which Java has received without a launcher. */
+  public void received(String signal) {
+    forward(signal, signal.equals("INT") && isInForeground());
+  }
+
+  private synchronized void forward(String signal, boolean isFromTerminal) {
+    noteEnd(signal);
+    // The terminal has sent it to the program too, and a second Ctrl-C often means "at once".
+    if (!isFromTerminal) {
+      send(signal);
+    }
+  }
+
+  private synchronized void noteEnd(String signal) {
+    // A running program decides what SIGHUP and SIGQUIT mean.
+    if (signal.equals("TERM")
+        || signal.equals("INT")
+        || (signal.equals("HUP") && process == null)
+        || (signal.equals("QUIT") && (isStopped || !isRunning()))) {
+      endSignal = ENDING.getOrDefault(signal, 0);
+      findFamily();
+    }
+  }
+
+  private static void pause() {
+    try {
+      TimeUnit.NANOSECONDS.sleep(SAME_SIGNAL.toNanos());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Sends a signal, by its name without SIG or its number, if the program runs. */
+  synchronized void send(String signal) {
+    Process now = process;
+    if (now == null || !now.isAlive()) {
+      return;
+    }
+    if (signal.equals("TERM")) {
+      now.toHandle().destroy();
+      return;
+    }
+    try { // Java has no call for other signals.
+      new ProcessBuilder("/bin/sh", "-c", "kill -" + signal + " " + now.pid())
+          .start()
+          .onExit()
+          .join();
+    } catch (IOException e) {
+      log.accept("cannot send SIG%s to %s: %s".formatted(signal, command, e.getMessage()));
+    }
+  }
+
+  /** Ends the program and all that it has started, and waits until they are gone. */
+  void stop() throws InterruptedException {
+    isStopped = true;
+    long end = System.nanoTime() + killTimeout.toNanos();
+    findFamily();
+    send("TERM");
+    while (isRunning() && System.nanoTime() - end < 0) {
+      await(Duration.ofMillis(5 * POLL_MILLIS));
+      findFamily();
+    }
+    if (!isRunning()) {
+      family.forEach(ProcessHandle::destroy);
+    }
+    if (!awaitAll(end)) {
+      log.accept(
+          "%s, or what it has started, still runs %s s after SIGTERM; sending SIGKILL. If it needs longer, raise --kill-timeout"
+              .formatted(command, killTimeout.toMillis() / 1000.0));
+      findFamily();
+      Optional.ofNullable(process).ifPresent(Process::destroyForcibly);
+      family.forEach(ProcessHandle::destroyForcibly);
+      boolean unused = awaitAll(System.nanoTime() + AFTER_KILL.toNanos());
+    }
+    Process now = process;
+    if (now != null) {
+      int unused = now.waitFor();
+    }
+  }
+
+  private boolean awaitAll(long end) throws InterruptedException {
+    while (true) {
+      // A zombie counts as alive, and stays if the first process of a container does not reap it.
+      family.removeIf(one -> !one.isAlive() || isZombie(one));
+      if (family.isEmpty() && !isRunning()) {
+        return true;
+      } else if (System.nanoTime() - end >= 0) {
+        return false;
+      }
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+    }
+  }
+
+  private void findFamily() {
+    Process now = process;
+    if (now != null && now.isAlive()) {
+      now.descendants().forEach(family::add);
+    }
+  }
+
+  private static boolean isZombie(ProcessHandle process) {
+    return ProcessStat.of(Long.toString(process.pid())).filter(ProcessStat::isZombie).isPresent();
+  }
+
+  private static boolean isInForeground() {
+    return ProcessStat.of("self").filter(ProcessStat::isInForeground).isPresent();
+  }
+}

@@ -1,0 +1,89 @@
+package io.github.serfhandler.config.supervisor;
+
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.TimeSlot;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * What the agent tells {@code run} about this node, in the file {@value #FILE}. Immutable.
+ *
+ * @param slots for each product, after how many millionths of a {@code spread} this node begins
+ * @param turns the keys that the nodes get one after the other now
+ * @param own the services that this node runs, as {@code PRODUCT/SERVICE}
+ */
+record NodeInfo(Map<String, Long> slots, Set<String> turns, Set<String> own) {
+  static final String FILE = "run.json";
+
+  private static final long WHOLE = 1_000_000;
+
+  static NodeInfo of(Snapshot snapshot, Set<String> turns) {
+    Map<String, Long> slots = new TreeMap<>();
+    for (String product : snapshot.subscription().products()) {
+      slots.put(product, TimeSlot.of(Duration.ofNanos(WHOLE), snapshot, Set.of(product)).toNanos());
+    }
+    Set<String> own = new TreeSet<>();
+    snapshot
+        .node(snapshot.self())
+        .ifPresent(
+            node -> node.services().forEach(one -> own.add(one.product() + "/" + one.service())));
+    return new NodeInfo(slots, new TreeSet<>(turns), own);
+  }
+
+  /** Returns the time slot of this node in a spread; empty if it is not in the product. */
+  Optional<Duration> slot(String product, Duration spread) {
+    return Optional.ofNullable(slots.get(product))
+        .map(part -> spread.multipliedBy(part).dividedBy(WHOLE));
+  }
+
+  String text() {
+    JsonObject.Builder parts = JsonObject.builder();
+    slots.forEach(parts::put);
+    return JsonObject.builder()
+            .put("slots", parts.build())
+            .put("turns", JsonArray.ofTexts(List.copyOf(turns)))
+            .put("own", JsonArray.ofTexts(List.copyOf(own)))
+            .build()
+            .indented()
+        + "\n";
+  }
+
+  /** Reads the file; empty if there is none that can be used. */
+  static Optional<NodeInfo> read(FileStore store, Path confDir) {
+    try {
+      return store
+          .read(confDir.resolve(StateFile.FOLDER).resolve(FILE), 1 << 20)
+          .map(JsonValue::parse)
+          .map(NodeInfo::parse);
+    } catch (StoreException | JsonException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static NodeInfo parse(JsonValue json) {
+    Map<String, Long> slots = new TreeMap<>();
+    json.required("slots")
+        .asObject()
+        .members()
+        .forEach((product, part) -> slots.put(product, part.asLong()));
+    return new NodeInfo(slots, texts(json.required("turns")), texts(json.required("own")));
+  }
+
+  private static Set<String> texts(JsonValue array) {
+    return array.asArray().elements().stream().map(JsonValue::asText).collect(Collectors.toSet());
+  }
+}

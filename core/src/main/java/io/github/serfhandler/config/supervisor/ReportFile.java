@@ -1,0 +1,123 @@
+package io.github.serfhandler.config.supervisor;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.files.Directories;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.util.FileLock;
+import io.github.serfhandler.util.Sha256;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file with the {@link Report} of this process. Confined to one thread.
+ *
+ * <p>Its lock shows the agent that the process lives, also from a container. The same command gets
+ * the same file again, or the next one if it runs several times. The program does not depend on the
+ * file: what goes wrong with it is one warning.
+ */
+final class ReportFile implements AutoCloseable {
+  private static final int MAX_COPIES = 256;
+
+  /** The agent may look at the lock at the same moment. */
+  private static final Duration LOCK_TIMEOUT = Duration.ofMillis(20);
+
+  private final Path folder;
+  private final String name;
+  private final Consumer<String> log;
+  private Path file;
+  private @Nullable FileChannel channel;
+  private @Nullable Report last;
+  private boolean isWarned;
+  private boolean followsFailure;
+
+  /**
+   * Creates it without a file.
+   *
+   * @param command what tells this command from others
+   */
+  ReportFile(Path confDir, String command, Consumer<String> log) {
+    this.folder = confDir.resolve(StateFile.FOLDER).resolve(Report.FOLDER);
+    this.name = HexFormat.of().formatHex(Sha256.of(command.getBytes(UTF_8)), 0, 8);
+    this.log = log;
+    this.file = folder;
+  }
+
+  /** Returns whether the process before this one has left a failure. */
+  boolean followsFailure() {
+    return followsFailure;
+  }
+
+  /** Writes a report if it is a new one, or somebody has removed the file. */
+  void write(Report report) throws InterruptedException {
+    if (report.equals(last) && (channel == null || Files.exists(file))) {
+      return;
+    }
+    last = report;
+    try {
+      FileChannel open = channel != null && Files.exists(file) ? channel : open();
+      // With one call and never shorter, so that the agent reads no part of another report.
+      byte[] bytes = report.bytes();
+      byte[] padded =
+          Arrays.copyOf(
+              bytes, Math.max(bytes.length, (int) Math.min(open.size(), Report.MAX_BYTES)));
+      Arrays.fill(padded, bytes.length, padded.length, (byte) ' ');
+      open.write(ByteBuffer.wrap(padded), 0);
+    } catch (IOException e) {
+      if (!isWarned) {
+        log.accept(
+            "cannot write in %1$s, so --wait and --rolling do not wait for %2$s; as root, run: install -d -o %3$s %1$s"
+                .formatted(folder.toAbsolutePath(), report.program(), user()));
+      }
+      isWarned = true;
+    }
+  }
+
+  /** Returns the name of this user, or the number if it has none, as in many containers. */
+  private static String user() {
+    try {
+      return Files.getOwner(Path.of("/proc/self")).getName();
+    } catch (IOException e) {
+      return "USER";
+    }
+  }
+
+  private FileChannel open() throws IOException, InterruptedException {
+    if (channel != null) {
+      channel.close();
+      channel = null;
+    }
+    for (int copy = 0; copy < MAX_COPIES; copy++) {
+      file = folder.resolve(name + "-" + copy + ".json");
+      FileChannel open =
+          Directories.open(
+              file, "rw-r--r--", Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE));
+      if (FileLock.acquire(open, LOCK_TIMEOUT).isPresent()) { // Held until the channel is closed.
+        channel = open;
+        followsFailure = Report.read(open).filter(Report::isFailure).isPresent();
+        return open;
+      }
+    }
+    throw new IOException("all files are locked");
+  }
+
+  /** Empties the file, unless it tells of a failure. */
+  @Override
+  public void close() throws IOException {
+    try (FileChannel open = channel) {
+      if (open != null && (last == null || !last.isFailure())) {
+        open.truncate(0);
+      }
+    }
+  }
+}

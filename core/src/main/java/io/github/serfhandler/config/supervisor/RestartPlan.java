@@ -1,0 +1,67 @@
+package io.github.serfhandler.config.supervisor;
+
+import io.github.serfhandler.render.ServiceName;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a program has to be restarted. Has no clock: the caller passes the time in
+ * nanoseconds. Not thread-safe.
+ *
+ * <p>Other configuration and a new instance of a service count once nothing has changed for half a
+ * second, and then the node waits for its time slot. An instance that has gone counts only after
+ * {@link #ABSENCE}. Otherwise two programs that use each other would never come to rest: the
+ * restart of one takes it out of use for some seconds, which restarts the other.
+ */
+final class RestartPlan {
+  static final Duration ABSENCE = Duration.ofSeconds(30);
+  private static final long QUIET = Duration.ofMillis(500).toNanos();
+
+  private final Values given;
+  private Values seen;
+  private long changedAt;
+  private @Nullable Long goneSince;
+  private @Nullable Long neededSince;
+  private String reason = "";
+
+  /** Creates the plan for a program that has got these values. */
+  RestartPlan(Values given) {
+    this.given = given;
+    this.seen = given;
+  }
+
+  /**
+   * Returns whether to restart now.
+   *
+   * @param counts the services whose changes count
+   * @param slot how long this node waits for others
+   */
+  boolean isDue(Values values, Predicate<ServiceName> counts, Duration slot, long now) {
+    Optional<ServiceName> gone = given.beyond(values, counts);
+    goneSince = gone.isEmpty() ? null : goneSince == null ? (Long) now : goneSince;
+    boolean isAbsent = goneSince != null && now - goneSince >= ABSENCE.toNanos();
+    reason =
+        values.config().equals(given.config())
+            ? values
+                .beyond(given, counts)
+                .map(name -> name + " has a new instance")
+                .or(() -> gone.filter(name -> isAbsent).map(name -> name + " has lost an instance"))
+                .orElse("")
+            : "the configuration has changed";
+    if (!values.equals(seen)) {
+      seen = values;
+      changedAt = now;
+    }
+    neededSince = reason.isEmpty() ? null : neededSince == null ? (Long) now : neededSince;
+    return neededSince != null
+        && now - neededSince >= slot.toNanos()
+        && (now - changedAt >= QUIET || now - neededSince >= 10 * QUIET);
+  }
+
+  /** Returns why a restart is needed, now or soon; empty if none is. */
+  String reason() {
+    return reason;
+  }
+}

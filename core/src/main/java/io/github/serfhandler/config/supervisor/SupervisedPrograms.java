@@ -1,0 +1,178 @@
+package io.github.serfhandler.config.supervisor;
+
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.VisibleFile;
+import io.github.serfhandler.config.kv.KvMapping;
+import io.github.serfhandler.config.kv.PlainPair;
+import io.github.serfhandler.files.Directories;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.files.managed.KeyReaders;
+import io.github.serfhandler.files.managed.Progress;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.util.Names;
+import java.io.File;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The programs that {@code run} has started on this node, as the agent sees them: reads their
+ * {@link Report}s, and writes the {@link NodeInfo} for them. Does nothing as long as the directory
+ * of the reports is missing. Thread-safe.
+ */
+public final class SupervisedPrograms implements KeyReaders {
+  /** The status of a product asks about each of its keys. */
+  private static final long CACHE_NANOS = Duration.ofMillis(100).toNanos();
+
+  /** How long the failure of a process that has ended is shown. */
+  private static final long FAILURE_MILLIS = Duration.ofMinutes(10).toMillis();
+
+  private final Path confDir;
+  private final Path folder;
+  private final FileStore store;
+  private final StateFile placeFile;
+  private final Set<String> turns = new HashSet<>();
+  private Map<Path, Report> reports = Map.of();
+  private long readAt = System.nanoTime() - CACHE_NANOS;
+  private @Nullable Snapshot snapshot;
+  private boolean isWritten;
+
+  /** Creates it without reading or writing anything. */
+  public SupervisedPrograms(Path confDir, FileStore store, System.Logger log) {
+    this.confDir = confDir;
+    this.folder = confDir.resolve(StateFile.FOLDER).resolve(Report.FOLDER);
+    this.store = store;
+    this.placeFile = new StateFile(store, confDir, NodeInfo.FILE, log);
+  }
+
+  /** Takes the present state of the cluster. */
+  @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
+  public synchronized void offer(Snapshot next) {
+    isWritten &= next == snapshot;
+    snapshot = next;
+  }
+
+  /** Writes the place of this node if that has changed, or a first program has appeared. */
+  public synchronized void writeStatus() {
+    if (!folder.toFile().exists()) {
+      isWritten = false;
+    } else if (!isWritten && snapshot != null) {
+      placeFile.writeUnsynced(NodeInfo.of(snapshot, turns).text());
+      isWritten = true;
+    }
+  }
+
+  @Override
+  public synchronized void takesTurns(String key, boolean takes) {
+    isWritten &= !(takes ? turns.add(key) : turns.remove(key));
+    writeStatus();
+  }
+
+  @Override
+  public List<String> names(String key) {
+    return reports(key).stream().map(Report::program).distinct().toList();
+  }
+
+  @Override
+  public Progress progress(String key) {
+    List<Report> all = reports(key);
+    long number = all.isEmpty() ? -1 : number(Key.parse(key));
+    Progress progress = Progress.DONE;
+    for (Report report : all) {
+      if (!Objects.equals(report.versions().get(key), number)) {
+        progress = progress.and(Progress.underWay(report.program() + " does not have it yet"));
+      } else if (!report.reason().isEmpty()) {
+        Progress.Stage stage =
+            report.isFailure() ? Progress.Stage.FAILED : Progress.Stage.UNDER_WAY;
+        progress = progress.and(new Progress(stage, report.reason()));
+      }
+    }
+    return progress;
+  }
+
+  private long number(Key key) {
+    try {
+      return Report.number(VisibleFile.read(store, key.file(confDir), key));
+    } catch (StoreException e) {
+      return -1; // The status of the key says why.
+    }
+  }
+
+  /** Returns the programs that cannot get their configuration, or have ended after a change. */
+  public List<Problem> problems() {
+    return reports().stream()
+        .filter(Report::isFailure)
+        .map(
+            report ->
+                Problem.warning(
+                        Kind.CONFIG,
+                        report.program() + " does not run with the newest " + describeKeys(report))
+                    .because(report.reason())
+                    .fix("correct the cause, or roll back: serf-handler config rollback"))
+        .distinct()
+        .toList();
+  }
+
+  /** Names the keys of a program. The stored names of pairs are hashes, so they are omitted. */
+  private static String describeKeys(Report report) {
+    Set<String> names = new LinkedHashSet<>();
+    for (String key : report.versions().keySet()) {
+      boolean isPair = KvMapping.configurationKey(key).filter(PlainPair::isKey).isPresent();
+      names.add(isPair ? "keys of its folders" : key);
+    }
+    return Names.of(names);
+  }
+
+  private List<Report> reports(String key) {
+    return reports().stream().filter(report -> report.versions().containsKey(key)).toList();
+  }
+
+  private synchronized List<Report> reports() {
+    if (System.nanoTime() - readAt >= CACHE_NANOS) {
+      Map<Path, Report> found = new TreeMap<>();
+      for (File file : Objects.requireNonNullElse(folder.toFile().listFiles(), new File[0])) {
+        if (file.length() > 0) {
+          read(file).ifPresent(report -> found.put(file.toPath(), report));
+        }
+      }
+      reports = found;
+      readAt = System.nanoTime();
+    }
+    return List.copyOf(reports.values());
+  }
+
+  /** Returns the report of a living process, or a recent failure with the present versions. */
+  private Optional<Report> read(File file) {
+    try (FileChannel channel = Directories.openToRead(file.toPath())) {
+      Optional<Report> report = Report.read(channel);
+      if (channel.tryLock(0, Long.MAX_VALUE, /* shared= */ true) == null) {
+        return report.or(() -> Optional.ofNullable(reports.get(file.toPath())));
+      }
+      return report
+          .filter(Report::isFailure)
+          .filter(
+              any -> Math.abs(System.currentTimeMillis() - file.lastModified()) < FAILURE_MILLIS)
+          .filter(
+              one ->
+                  one.versions().entrySet().stream()
+                      .allMatch(key -> number(Key.parse(key.getKey())) == key.getValue()));
+    } catch (IOException | RejectedException e) {
+      return Optional.empty(); // Not a report.
+    }
+  }
+}

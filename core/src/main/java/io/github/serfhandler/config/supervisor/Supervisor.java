@@ -1,0 +1,284 @@
+package io.github.serfhandler.config.supervisor;
+
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KeySelector;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.render.MissingInputException;
+import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.render.ServiceName;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a program with its {@link Values}, and restarts it when they change. Confined to one thread.
+ *
+ * <table>
+ *   <caption>What happens when</caption>
+ *   <tr><td>a key is missing at the start</td><td>it waits for it</td></tr>
+ *   <tr><td>values change</td><td>it restarts the program, see {@link RestartPlan}; in a rollout
+ *       without a time slot</td></tr>
+ *   <tr><td>a service of this node changes</td><td>nothing, unless it was named: it may be the
+ *       program itself</td></tr>
+ *   <tr><td>new values cannot be used, or a key is deleted</td><td>the program goes on with the
+ *       old ones</td></tr>
+ *   <tr><td>the program ends</td><td>this ends with its status; to start it again is the job of
+ *       systemd or Docker</td></tr>
+ *   <tr><td>it fails with a version on trial</td><td>it waits until the rollout takes that back,
+ *       and starts it again</td></tr>
+ * </table>
+ */
+public final class Supervisor {
+  private static final Duration POLL = Duration.ofMillis(200);
+
+  /** A program that has run so long has taken its values; health checks say more. */
+  private static final long SETTLE_NANOS = Duration.ofSeconds(2).toNanos();
+
+  /** A failure in this time after a change is taken for its result. */
+  private static final long BLAME_NANOS = Duration.ofMinutes(1).toNanos();
+
+  /**
+   * What to run it with. Immutable.
+   *
+   * @param keys at least one; later ones override earlier ones
+   * @param services the only ones that it gets; empty for all
+   * @param signal what is sent instead of a restart, without SIG
+   * @param isOnce whether changes are ignored
+   */
+  public record Options(
+      List<? extends KeySelector> keys,
+      Optional<Set<ServiceName>> services,
+      Optional<String> signal,
+      Duration spread,
+      boolean isOnce) {}
+
+  private final Path confDir;
+  private final FileStore store;
+  private final Child child;
+  private final Options options;
+  private final Consumer<String> log;
+  private final ValueFiles files;
+  private final ReportFile report;
+
+  /** The time slot if the agent tells none. */
+  private final Duration randomSlot;
+
+  /** The last values that can be used; null before the first. */
+  private @Nullable Values values;
+
+  /** Why the present ones cannot be used; empty if they can. */
+  private String problem = "";
+
+  private boolean isMissing;
+  private long startedAt;
+
+  /** Whether the last start was for a change, or repeats one that has failed. */
+  private boolean isForChange;
+
+  /** Creates it; {@code log} receives one line for each event, without values. */
+  public Supervisor(
+      Path confDir, FileStore store, Child child, Options options, Consumer<String> log) {
+    this.confDir = confDir;
+    this.store = store;
+    this.child = child;
+    this.options = options;
+    this.log = log;
+    this.files =
+        new ValueFiles(
+            confDir,
+            store,
+            options.keys(),
+            name -> options.services().map(named -> named.contains(name)).orElse(true),
+            log);
+    this.report =
+        new ReportFile(
+            confDir,
+            options.keys() + " " + child.command() + " " + System.getProperty("user.name"),
+            log);
+    this.randomSlot =
+        Duration.ofMillis((long) (Math.random() * (double) options.spread().toMillis()));
+  }
+
+  /**
+   * Runs the program until it ends, and returns its exit status.
+   *
+   * @throws StartException if it cannot be started
+   * @throws RenderException if its first values cannot be used
+   * @throws StoreException if they cannot be read
+   */
+  public int run() throws IOException, InterruptedException {
+    if (options.isOnce()) {
+      boolean unused = files.refresh();
+      return child.run(files.values().variables(), pid -> {});
+    }
+    try (report) {
+      for (refresh(); values == null && !child.isEnding(); refresh()) {
+        tell(problem, /* isFailure= */ false);
+        child.await(POLL);
+      }
+      if (values != null) {
+        child.command().warnOfLimits(values.variables(), log);
+      }
+      while (!child.isEnding()) {
+        Values given = start();
+        if (!follow(given) && !awaitReturn(given)) {
+          break;
+        }
+        isForChange = true;
+      }
+      return child.finish();
+    }
+  }
+
+  /** Reads the values. Before the first start, only a missing key is waited for. */
+  private void refresh() {
+    try {
+      if (files.refresh() || (!problem.isEmpty() && !isMissing)) {
+        Values next = files.values();
+        if (values == null || options.signal().isEmpty()) { // Else it gets no more variables.
+          ProcessBuilder unused = child.command().builder(next.variables());
+        }
+        values = next;
+        problem = "";
+      }
+    } catch (RenderException | StoreException | StartException e) {
+      isMissing = e instanceof MissingInputException;
+      if (values == null && !isMissing) {
+        throw e;
+      }
+      setProblem(e);
+    }
+  }
+
+  private void setProblem(RuntimeException cause) {
+    String text =
+        (values == null ? "%s waits: %s" : "%s keeps its old values: %s")
+            .formatted(child.command(), cause.getMessage());
+    if (!text.equals(problem)) {
+      log.accept(text);
+    }
+    problem = text;
+  }
+
+  /** Checks again just before a stop: the program's file may have gone since the values changed. */
+  private boolean canRestart(Values next) {
+    try {
+      ProcessBuilder unused = child.command().builder(next.variables());
+      return true;
+    } catch (StartException e) {
+      if (problem.isEmpty()) {
+        isMissing = false;
+        setProblem(e);
+      }
+      return false;
+    }
+  }
+
+  private Values start() throws InterruptedException {
+    Values given = Objects.requireNonNull(values);
+    tell(child.command() + " starts", /* isFailure= */ false);
+    isForChange |= report.followsFailure();
+    startedAt = System.nanoTime();
+    try {
+      child.start(child.command().builder(given.variables()));
+    } catch (StartException e) {
+      tell(String.valueOf(e.getMessage()), isForChange);
+      throw e;
+    }
+    return given;
+  }
+
+  /** Follows the values until the program ends; returns true if it was stopped for a restart. */
+  private boolean follow(Values given) throws InterruptedException {
+    RestartPlan plan = new RestartPlan(given);
+    for (child.await(POLL); child.isRunning(); child.await(POLL)) {
+      refresh();
+      Values now = Objects.requireNonNull(values);
+      Optional<NodeInfo> place = NodeInfo.read(store, confDir);
+      Predicate<ServiceName> counts =
+          name ->
+              options.services().isPresent()
+                  || place.filter(known -> !known.own().contains(name.toString())).isPresent();
+      if (plan.isDue(now, counts, slot(place), System.nanoTime())
+          && !child.isEnding()
+          && (options.signal().isPresent() || canRestart(now))) {
+        if (options.signal().isEmpty()) {
+          log.accept(plan.reason() + "; restarting " + child.command());
+          tell(child.command() + " restarts", /* isFailure= */ false);
+          child.stop();
+          refresh();
+          return true;
+        }
+        log.accept(
+            "%s; sending SIG%s to %s"
+                .formatted(plan.reason(), options.signal().get(), child.command()));
+        child.send(options.signal().get());
+        plan = new RestartPlan(now);
+        startedAt = System.nanoTime();
+        isForChange = true;
+      }
+      if (!problem.isEmpty()) {
+        tell(isMissing ? "" : problem, !isMissing); // Who deletes a key waits for nothing.
+      } else if (!plan.reason().isEmpty()) {
+        tell(child.command() + " waits for its time to restart", /* isFailure= */ false);
+      } else {
+        tell(
+            System.nanoTime() - startedAt < SETTLE_NANOS ? child.command() + " starts" : "",
+            /* isFailure= */ false);
+      }
+    }
+    return false;
+  }
+
+  private Duration slot(Optional<NodeInfo> place) {
+    return isInTurns(place)
+        ? Duration.ZERO
+        : place.flatMap(known -> known.slot(files.product(), options.spread())).orElse(randomSlot);
+  }
+
+  private boolean isInTurns(Optional<NodeInfo> place) {
+    return place.isPresent()
+        && files.keys().stream().anyMatch(key -> place.get().turns().contains(key.toString()));
+  }
+
+  /** Reports the end of the program; returns true if a rollout has brought other values since. */
+  private boolean awaitReturn(Values given) throws InterruptedException {
+    long endedAt = System.nanoTime();
+    boolean isOnTrial = isInTurns(NodeInfo.read(store, confDir));
+    if (child.isEnding()
+        || child.status() == 0
+        || !(isOnTrial || (isForChange && endedAt - startedAt < BLAME_NANOS))) {
+      tell("", /* isFailure= */ false);
+      return false;
+    }
+    String failure = "%s has ended with status %d".formatted(child.command(), child.status());
+    log.accept(
+        failure
+            + (isOnTrial
+                ? "; waiting for the rollout to take the version back"
+                : " after a change; to go back: serf-handler config rollback "
+                    + (options.keys().get(0) instanceof Key key ? key : "PRODUCT KEY")));
+    tell(failure, /* isFailure= */ true);
+    while (isOnTrial && !child.isEnding() && System.nanoTime() - endedAt < BLAME_NANOS) {
+      child.await(POLL);
+      isOnTrial = isInTurns(NodeInfo.read(store, confDir)); // First, so that no change is missed.
+      refresh();
+      if (!Objects.requireNonNull(values).config().equals(given.config())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void tell(String reason, boolean isFailure) throws InterruptedException {
+    report.write(new Report(child.command().toString(), files.versions(), reason, isFailure));
+  }
+}

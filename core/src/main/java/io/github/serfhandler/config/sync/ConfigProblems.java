@@ -1,0 +1,288 @@
+package io.github.serfhandler.config.sync;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.config.ConfigIndex;
+import io.github.serfhandler.config.ConfigStore.Drift;
+import io.github.serfhandler.config.ConfigStore.KeyState;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.util.Names;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What is wrong with the configuration of this node: what it lacks, and where its files differ from
+ * the published values. {@link ConfigSync} reports what it finds, on its thread; any thread may ask
+ * for {@link #all}. What several keys of a product have in common is one problem.
+ */
+final class ConfigProblems {
+  /** The maximum number of files that are read to say what is wrong with them. */
+  private static final int MAX_REASONS = 20;
+
+  private static final int MAX_UNSENT = 1000;
+  private static final long DISTRUST_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  /**
+   * What is wrong with one or more keys of a product. Immutable.
+   *
+   * @param one what to say of one key
+   * @param many what to say of several
+   * @param remedy what to do; empty for nothing, or if the reason says it
+   */
+  private record Fault(
+      String product, boolean isCritical, String one, String many, String reason, String remedy) {
+    /** Returns the problem of these keys; {@code before} is said before the reason. */
+    Problem of(List<Key> keys, String before) {
+      Key first = keys.get(0);
+      boolean isOne = keys.size() == 1;
+      String text = isOne ? first + " " + one : keys.size() + " keys of " + product + " " + many;
+      String names = isOne ? "" : Names.of(keys.stream().map(Key::name).toList());
+      String command = remedy.isEmpty() ? "" : remedy + product + " " + first.name();
+      return (isCritical ? Problem.critical(Kind.CONFIG, text) : Problem.warning(Kind.CONFIG, text))
+          .because(names + (names.isEmpty() || reason.isEmpty() ? "" : ": ") + before + reason)
+          .fix(command)
+          .naming(isOne ? first.toString() : product);
+    }
+  }
+
+  private final Replica replica;
+  private final ConfigIndex index;
+  private final Supplier<String> peerPort;
+
+  /** The files that differ from the newest version. */
+  private final Map<Key, Fault> files = new ConcurrentHashMap<>();
+
+  /** Why products cannot be compared with another node. */
+  private final Map<String, String> incomparable = new ConcurrentHashMap<>();
+
+  /** Why versions cannot be sent to nodes without them. */
+  private final Map<Key, String> unsent = new ConcurrentHashMap<>();
+
+  private final LongSupplier nanoTime;
+
+  @GuardedBy("this")
+  private Optional<Map.Entry<Key, Replica.Rejection>> distrusted = Optional.empty();
+
+  /** When that was received last. */
+  @GuardedBy("this")
+  private long distrustedAt;
+
+  private volatile Optional<String> limit = Optional.empty();
+
+  /**
+   * Creates the problems of a copy.
+   *
+   * @param peerPort returns why others cannot fetch from this node; empty if they can
+   * @param nanoTime as {@link System#nanoTime}
+   */
+  ConfigProblems(
+      Replica replica, ConfigIndex index, Supplier<String> peerPort, LongSupplier nanoTime) {
+    this.replica = replica;
+    this.index = index;
+    this.peerPort = peerPort;
+    this.nanoTime = nanoTime;
+  }
+
+  /** The state of a key has changed; may read its file. */
+  void changed(Key key, Optional<KeyState> now) {
+    Drift drift = now.flatMap(KeyState::drift).orElse(Drift.UNMANAGED);
+    if (drift == Drift.UNMANAGED || drift == Drift.TRYING) { // Or as published.
+      files.remove(key);
+    } else {
+      files.put(key, fault(key, drift));
+    }
+  }
+
+  private Fault fault(Key key, Drift drift) {
+    String product = key.product();
+    String undo = "undo it: serf-handler config restore ";
+    return switch (drift) {
+      case EDITED ->
+          new Fault(product, false, "was edited by hand", "were edited by hand", "", undo);
+      case BROKEN -> new Fault(product, true, "is damaged", "are damaged", damage(key), undo);
+      case UNREADABLE ->
+          new Fault(
+              product,
+              true,
+              "is unreadable",
+              "are unreadable",
+              "serf-handler may not read the file; correct its owner and mode",
+              "");
+      case BEHIND, UNMANAGED, TRYING ->
+          new Fault(
+              product, true, "is out of date", "are out of date", "the file cannot be written", "");
+    };
+  }
+
+  private String damage(Key key) {
+    try {
+      return files.size() < MAX_REASONS ? replica.store().file(key).problem() : "";
+    } catch (RejectedException | StoreException e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+
+  /** Sets why a product cannot be compared with another node; empty if it can. */
+  void compared(String product, String problem) {
+    set(incomparable, product, problem);
+  }
+
+  /** Sets why the newest version of a key cannot be sent to nodes without it; empty if it can. */
+  void sent(Key key, String problem) {
+    if (unsent.size() < MAX_UNSENT || unsent.containsKey(key)) {
+      set(unsent, key, problem);
+    }
+  }
+
+  private static <K> void set(Map<K, String> problems, K key, String problem) {
+    if (problem.isEmpty()) {
+      problems.remove(key);
+    } else {
+      problems.put(key, problem);
+    }
+  }
+
+  /** Sets the warning that there are nearly too many keys; empty if there is none. */
+  void limit(Optional<String> warning) {
+    limit = warning;
+  }
+
+  /** Nothing of a product is missing: another node has the same, or this node has left it. */
+  void forget(String product) {
+    incomparable.remove(product);
+    unsent.keySet().removeIf(key -> key.product().equals(product));
+  }
+
+  /** Returns all problems. */
+  List<Problem> all() {
+    Map<Key, Replica.Rejection> rejections = new TreeMap<>(replica.rejections());
+    Map<Fault, List<Key>> missing = new LinkedHashMap<>();
+    rejections.forEach((key, one) -> addMissing(key, one, missing));
+    List<Problem> found = new ArrayList<>();
+    missing.forEach((fault, keys) -> found.add(fault.of(keys, rejected(keys, rejections))));
+    Map<Fault, List<Key>> faults = new LinkedHashMap<>();
+    new TreeMap<>(files).forEach((key, fault) -> add(key, fault, faults));
+    new TreeMap<>(unsent)
+        .forEach(
+            (key, reason) ->
+                add(
+                    key,
+                    new Fault(
+                        key.product(),
+                        false,
+                        "does not reach all nodes",
+                        "do not reach all nodes",
+                        reason,
+                        ""),
+                    faults));
+    faults.forEach((fault, keys) -> found.add(fault.of(keys, "")));
+    for (String product : new TreeSet<>(index.products())) {
+      String reason = index.problem(product);
+      if (!reason.isEmpty()) {
+        found.add(of(product, "is unreadable", reason));
+      }
+    }
+    incomparable.forEach(
+        (product, reason) ->
+            found.add(
+                index.keys(product).isEmpty()
+                    ? of(product, "is missing", reason)
+                    : Problem.warning(
+                            Kind.CONFIG, "the configuration of " + product + " may be incomplete")
+                        .because(reason)
+                        .naming(product)));
+    distrusted().ifPresent(found::add);
+    String port = peerPort.get();
+    if (!port.isEmpty()) {
+      found.add(
+          Problem.warning(Kind.CONFIG, "other nodes cannot fetch configuration from this one")
+              .because(port));
+    }
+    limit.ifPresent(
+        text ->
+            found.add(
+                Problem.warning(Kind.CONFIG, "there are nearly too many keys").because(text)));
+    return found;
+  }
+
+  /** Says what happened to the versions that are missing; one that is tried again has a reason. */
+  private static String rejected(List<Key> keys, Map<Key, Replica.Rejection> rejections) {
+    Replica.@Nullable Rejection one = rejections.get(keys.get(0));
+    return one == null || !one.isFinal()
+        ? ""
+        : keys.size() > 1
+            ? "they are rejected there: "
+            : "version " + one.number() + " is rejected there: ";
+  }
+
+  /**
+   * Returns the version that others send and this node does not trust. They repeat what it lacks,
+   * so it is over if nothing comes for a while.
+   */
+  @SuppressWarnings("ReferenceEquality") // See Replica.distrusted().
+  private synchronized Optional<Problem> distrusted() {
+    Optional<Map.Entry<Key, Replica.Rejection>> last = replica.distrusted();
+    long now = nanoTime.getAsLong();
+    if (last.orElse(null) != distrusted.orElse(null)) {
+      distrusted = last;
+      distrustedAt = now;
+    }
+    return distrusted
+        .filter(one -> now - distrustedAt < DISTRUST_NANOS)
+        .map(
+            one ->
+                Problem.warning(Kind.CONFIG, "a version of " + one.getKey() + " is not trusted")
+                    .because(one.getValue().reason())
+                    .fix(
+                        "publish it again with a trusted key, or compare config.trusted with that"
+                            + " of the other nodes")
+                    .naming(one.getKey().toString()));
+  }
+
+  private static Problem of(String product, String what, String reason) {
+    return Problem.critical(Kind.CONFIG, "the configuration of " + product + " " + what)
+        .because(reason)
+        .naming(product);
+  }
+
+  /** Adds a version that others have, unless another process has stored it here meanwhile. */
+  private void addMissing(Key key, Replica.Rejection missing, Map<Fault, List<Key>> faults) {
+    KeyState state = index.keys(key.product()).get(key.name());
+    Optional<Version> stored = state == null ? Optional.empty() : state.version();
+    if (!index.products().contains(key.product()) || !missing.isNewerThan(stored)) {
+      return;
+    }
+    boolean hasOld = stored.isPresent();
+    add(
+        key,
+        new Fault(
+            key.product(),
+            !hasOld,
+            hasOld ? "is out of date" : "is missing",
+            hasOld ? "are out of date" : "are missing",
+            missing.reason(),
+            missing.isFinal()
+                ? "publish a value that it accepts, or correct it there; see all nodes: serf-handler config status "
+                : ""),
+        faults);
+  }
+
+  private static void add(Key key, Fault fault, Map<Fault, List<Key>> faults) {
+    faults.computeIfAbsent(fault, unused -> new ArrayList<>()).add(key);
+  }
+}

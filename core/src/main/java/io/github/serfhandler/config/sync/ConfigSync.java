@@ -1,0 +1,635 @@
+package io.github.serfhandler.config.sync;
+
+import static io.github.serfhandler.config.ConfigStore.Drift.UNMANAGED;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfClosedException;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.config.Announcement;
+import io.github.serfhandler.config.ConfigIndex;
+import io.github.serfhandler.config.ConfigStore.Drift;
+import io.github.serfhandler.config.ConfigStore.KeyState;
+import io.github.serfhandler.config.Entry;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.antientropy.AntiEntropy;
+import io.github.serfhandler.config.antientropy.AntiEntropySettings;
+import io.github.serfhandler.config.antientropy.GossipNetwork;
+import io.github.serfhandler.config.publish.Broadcaster;
+import io.github.serfhandler.config.publish.ConfigEvent;
+import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.config.publish.TooLongException;
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps this node's configuration in sync with the other nodes: runs the {@link AntiEntropy} beside
+ * a Serf agent, on the thread {@code config-sync}, and serves and asks peers. Thread-safe.
+ *
+ * <p>All other threads only add messages to a queue of limited length. If it is full, messages are
+ * dropped: the next digest reports the same again, and changes of files are found by reading the
+ * directories, which happens every few seconds anyway, and at once after a drop.
+ */
+public final class ConfigSync
+    implements Broadcaster, SnapshotListener, Replica.Listener, AutoCloseable {
+  private static final int MAX_QUEUE = 4096;
+
+  /** Of the digests in the queue; one has some 400 bytes by default. */
+  private static final int MAX_DIGEST_BYTES = 2 << 20;
+
+  private static final Duration REFRESH = Duration.ofSeconds(5);
+  private static final Duration COUNT = Duration.ofMinutes(1);
+  private static final Duration END = Duration.ofSeconds(4);
+  private static final int MAX_LOGGED_ONCE = 1000;
+
+  /** Work for the thread {@code config-sync}. */
+  private interface Message {
+    void run() throws InterruptedException;
+  }
+
+  private final Replica replica;
+  private final SerfClient client;
+  private final ConfigIndex index;
+  private final AntiEntropy convergence;
+  private final Network network;
+  private final @Nullable PeerFetcher fetcher;
+  private final @Nullable PeerServer server;
+  private final PeerPortTag tag;
+  private final LeftProducts leftProducts;
+  private final ConfigProblems faults;
+  private final LongSupplier nanoTime;
+  private final Logger log;
+  private final WorkerThread worker = new WorkerThread();
+  private final BlockingQueue<Message> queue = new ArrayBlockingQueue<>(MAX_QUEUE);
+
+  private final AtomicInteger digestBytes = new AtomicInteger();
+
+  private final CountDownLatch ended = new CountDownLatch(1);
+  private volatile boolean closing;
+  private volatile boolean refreshNow = true;
+  private volatile boolean agentAnswers;
+
+  /** {@link AntiEntropy#outOfSync}, some seconds old. */
+  private volatile Map<String, Boolean> outOfSync = Map.of();
+
+  // Used by the thread that follows the agent.
+  private final PartitionHealDetector healing = new PartitionHealDetector();
+
+  // Written by the thread config-sync.
+  private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
+
+  /** Why products could not be read at the last refresh, which is logged once. */
+  private Set<String> loggedProblems = Set.of();
+
+  private long nextRefresh;
+  private long nextCount;
+
+  /**
+   * Creates a synchronisation that starts with the first pass of discovery.
+   *
+   * @param replica this node's configuration
+   * @param index its keys; closed with this
+   * @param client must be closed after this
+   * @param confDir the configuration directory
+   * @param nanoTime as {@link System#nanoTime}
+   * @throws PeerException if the peer port cannot be opened
+   */
+  public ConfigSync(
+      SyncSettings settings,
+      Replica replica,
+      ConfigIndex index,
+      SerfClient client,
+      FileStore files,
+      Path confDir,
+      LongSupplier nanoTime,
+      Logger log) {
+    this.replica = replica;
+    this.client = client;
+    this.nanoTime = nanoTime;
+    this.log = log;
+    this.index = index;
+    PeerSecret secret = settings.secret().orElse(null);
+    this.tag = new PeerPortTag(client, nanoTime.getAsLong(), log);
+    this.faults = new ConfigProblems(replica, index, tag::problem, nanoTime);
+    this.fetcher =
+        secret == null
+            ? null
+            : new PeerFetcher(replica, index, new PeerClient(secret), faults::compared, log);
+    this.server =
+        secret == null || settings.listen().isEmpty()
+            ? null
+            : new PeerServer(settings.listen().get(), secret, replica, index, log);
+    this.network = new Network(settings.limits());
+    int payload = settings.limits().roomInEvent(ConfigEvent.DIGEST.wireName());
+    this.convergence =
+        new AntiEntropy(
+            new AntiEntropySettings(
+                settings.digestMax(),
+                Math.max(256, Math.min(payload, AntiEntropySettings.MAX_PAYLOAD))),
+            network,
+            new Random());
+    this.leftProducts = new LeftProducts(replica.store(), files, confDir, log);
+    this.nextRefresh = nanoTime.getAsLong();
+    this.nextCount = nextRefresh;
+    replica.addListener(this);
+    replica.useIndex(index);
+  }
+
+  // Called by the thread that follows the agent.
+
+  @Override
+  public void lost(SerfException reason, boolean wasReachable) {
+    agentAnswers = false;
+    healing.lost();
+  }
+
+  @Override
+  public void passed(PassResult result) {
+    agentAnswers = true;
+    int alive = 0;
+    Member self = null;
+    for (Member member : result.members()) {
+      alive += member.status() == MemberStatus.ALIVE ? 1 : 0;
+      self = member.name().equals(result.agentName()) ? member : self;
+    }
+    int nodes = Math.max(1, alive);
+    boolean healed = healing.seen(nodes);
+    Member local = self;
+    if (fetcher != null) {
+      fetcher.members(
+          result.members(),
+          result.agentName(),
+          server == null ? "" : Integer.toString(server.address().getPort()));
+    }
+    worker.start("config-sync", this::step, log);
+    enqueue(() -> follow(result.snapshot(), local, nodes, healed));
+  }
+
+  // Called by the threads that receive messages and updates.
+
+  @Override
+  public void received(Key key, Version version) {
+    enqueue(
+        () -> {
+          if (replica.shared().contains(key.product())) {
+            // Another process may have stored it already: a forked one, or a command.
+            refresh(key);
+            convergence.updateReceived(key.product(), key.name(), version, nanoTime.getAsLong());
+          }
+        });
+  }
+
+  @Override
+  public void changed(Key key, Version version) {
+    enqueue(() -> refresh(key));
+  }
+
+  @Override
+  public void productAdded() {
+    enqueue(() -> subscribe(nanoTime.getAsLong()));
+  }
+
+  @Override
+  public boolean announced(Announcement announcement) {
+    if (fetcher != null) {
+      fetcher.fetch(announcement);
+    }
+    return fetcher != null;
+  }
+
+  @Override
+  public boolean offered(Key key, Version version, String holder, Consumer<String> problem) {
+    if (fetcher != null) {
+      fetcher.fetchOffered(key, version, holder, problem);
+    }
+    return fetcher != null;
+  }
+
+  @Override
+  public void digestReceived(byte[] payload) {
+    // Any member can send many long ones, and the next comparison brings the same again.
+    if (digestBytes.addAndGet(payload.length) <= MAX_DIGEST_BYTES
+        && enqueue(
+            () -> {
+              digestBytes.addAndGet(-payload.length);
+              convergence.digestReceived(payload, nanoTime.getAsLong());
+            })) {
+      return;
+    }
+    digestBytes.addAndGet(-payload.length);
+  }
+
+  @Override
+  public void requireSendable(Update update) {
+    Publisher.Message unused = network.ofStores.messageOf(update, snapshot.self(), server != null);
+  }
+
+  @Override
+  public void send(Key key) {
+    enqueue(
+        () -> {
+          if (refreshNow) { // The product may be new.
+            refreshAll(nanoTime.getAsLong());
+          }
+          refresh(key);
+          convergence.broadcast(key.product(), key.name(), nanoTime.getAsLong());
+        });
+  }
+
+  /** Returns false if the queue is full. */
+  @CanIgnoreReturnValue
+  private boolean enqueue(Message message) {
+    boolean added = queue.offer(message);
+    if (!added) {
+      refreshNow = true;
+    }
+    worker.signal();
+    return added;
+  }
+
+  // Called by the thread config-sync.
+
+  /** Does what is due, and returns the nanoseconds until the next call. */
+  private long step() throws InterruptedException {
+    if (closing) {
+      tag.withdraw();
+      ended.countDown();
+      return WorkerThread.NEVER;
+    }
+    boolean isDue = false;
+    for (int i = 0; i < MAX_QUEUE && !isDue && !queue.isEmpty(); i++) {
+      handle(queue.remove());
+      // Others must not wait until nothing changes here any more.
+      isDue = convergence.nextDeadline() <= nanoTime.getAsLong();
+    }
+    long now = nanoTime.getAsLong();
+    if (refreshNow || now - nextRefresh >= 0) {
+      refreshAll(now);
+      if (agentAnswers) {
+        Set<String> used = new HashSet<>(replica.withKept(snapshot.subscription().products()));
+        outOfSync.forEach(
+            (product, isOutOfSync) -> {
+              if (isOutOfSync) { // Another node may not have everything yet.
+                used.add(product);
+              }
+            });
+        leftProducts.check(snapshot, used, now);
+        subscribe(now); // It may have removed the files of a product.
+      } else {
+        leftProducts.pause();
+      }
+      nextRefresh = nanoTime.getAsLong() + REFRESH.toNanos();
+    }
+    convergence.run(nanoTime.getAsLong());
+    now = nanoTime.getAsLong();
+    return queue.isEmpty() ? Math.min(nextRefresh - now, convergence.nextDeadline() - now) : 0;
+  }
+
+  /** One message that fails must not delay the others. */
+  private void handle(Message message) throws InterruptedException {
+    try {
+      message.run();
+    } catch (RuntimeException e) {
+      log.log(
+          Level.ERROR, "internal error in config-sync; the next comparison repeats its work", e);
+    }
+  }
+
+  private void follow(Snapshot current, @Nullable Member self, int nodes, boolean healed)
+      throws InterruptedException {
+    long now = nanoTime.getAsLong();
+    convergence.fleet(nodes);
+    snapshot = current;
+    subscribe(now);
+    if (healed) {
+      if (refreshNow) { // Otherwise the first digest would report an empty directory.
+        refreshAll(now);
+      }
+      convergence.compareSoon(now);
+    }
+    if (server != null && self != null) { // Last, because others may ask at once.
+      tag.announce(server.address(), self, now);
+    }
+  }
+
+  private void subscribe(long now) {
+    // Nodes that join a product may need the copy of one that leaves it at the same time.
+    Set<String> all = new HashSet<>(leftProducts.held());
+    all.addAll(replica.withKept(snapshot.subscription().products()));
+    Set<String> before = replica.shared();
+    if (!all.equals(before)) {
+      before.stream().filter(product -> !all.contains(product)).forEach(faults::forget);
+      replica.share(all);
+      convergence.subscribe(all, now);
+      refreshNow = true;
+    }
+  }
+
+  /** Reads what changed in the directories of all products. */
+  private void refreshAll(long now) throws InterruptedException {
+    refreshNow = false;
+    Set<String> readBefore = index.products();
+    ConfigIndex.Refreshed refreshed = index.refresh(replica.shared());
+    for (ConfigIndex.Change change : refreshed.changes()) {
+      apply(change, !readBefore.contains(change.key().product()), now);
+    }
+    refreshed.rewritten().forEach(this::rewritten);
+    Set<String> found = Set.copyOf(refreshed.problems());
+    for (String problem : found) {
+      log.log(loggedProblems.contains(problem) ? Level.DEBUG : Level.WARNING, problem);
+    }
+    loggedProblems = found;
+    outOfSync = convergence.outOfSync();
+    outOfSync.forEach(
+        (product, isOutOfSync) -> {
+          if (!isOutOfSync) {
+            faults.forget(product);
+          }
+        });
+    if (now - nextCount >= 0) {
+      nextCount = now + COUNT.toNanos();
+      try {
+        faults.limit(replica.store().limit().warning());
+      } catch (StoreException e) {
+        log.log(Level.DEBUG, "cannot count the keys: " + e.getMessage());
+      }
+    }
+  }
+
+  /** Returns what is wrong with the configuration of this node. Thread-safe. */
+  public List<Problem> problems() {
+    return faults.all();
+  }
+
+  /** Adds the metrics of the configuration. */
+  public void collect(MetricSink sink) {
+    sink.gauge(
+        "serf_handler_config_keys_max",
+        "Maximum number of published keys that this node keeps.",
+        replica.store().limit().max());
+    outOfSync.forEach(
+        (product, isOutOfSync) -> {
+          int keys = 0;
+          int different = 0;
+          for (KeyState state : index.keys(product).values()) {
+            Optional<Version> version = state.version();
+            keys += version.isPresent() && !version.get().deleted() ? 1 : 0;
+            different += state.drift().isPresent() && state.drift().get() != UNMANAGED ? 1 : 0;
+          }
+          sink.gauge(
+              "serf_handler_config_keys",
+              "Published keys of the configuration.",
+              keys,
+              "product",
+              product);
+          sink.gauge(
+              "serf_handler_config_keys_different",
+              "Keys whose file differs from the published version.",
+              different,
+              "product",
+              product);
+          sink.gauge(
+              "serf_handler_config_out_of_sync",
+              "Whether the last comparison with other nodes found a difference (1) or none (0).",
+              isOutOfSync ? 1 : 0,
+              "product",
+              product);
+        });
+  }
+
+  private void refresh(Key key) throws InterruptedException {
+    try {
+      Optional<ConfigIndex.Change> change = index.refresh(key);
+      if (change.isPresent()) {
+        apply(change.get(), /* isInitial= */ false, nanoTime.getAsLong());
+      }
+    } catch (RejectedException | StoreException e) {
+      log.log(Level.DEBUG, String.valueOf(e.getMessage())); // refreshAll() tries again.
+    }
+  }
+
+  /**
+   * Passes on what the index has found.
+   *
+   * @param isInitial whether its product is read for the first time, so that nothing has changed
+   */
+  private void apply(ConfigIndex.Change change, boolean isInitial, long now) {
+    String product = change.key().product();
+    String key = change.key().name();
+    Optional<Version> revision = change.now().flatMap(KeyState::version);
+    if (revision.isPresent()) {
+      convergence.stored(product, key, revision.get(), now);
+      convergence.ordered(product, key, revision.get(), order(change.now()), now);
+    } else {
+      convergence.removed(product, key, now);
+      replica.removed(change.key());
+    }
+    Optional<Version> before = written(change.before());
+    Optional<Version> written = written(change.now());
+    boolean isEdited = isEdited(change.now());
+    boolean isOther =
+        !order(change.before()).equals(order(change.now()))
+            || (isEdited(change.before()) && !isEdited);
+    if (isEdited) {
+      replica.edited(change.key());
+    } else if (written.isPresent() && (isOther || !written.equals(before)) && !isInitial) {
+      if (before.isPresent() && !isOther && written.get().hasContentOf(before.get())) {
+        replica.renewed(change.key(), written.get());
+      } else {
+        replica.changed(change.key(), written.get(), order(change.now()));
+      }
+    }
+    Optional<Drift> drift = change.now().flatMap(KeyState::drift);
+    faults.changed(change.key(), change.now());
+    Optional<Drift> earlier = change.before().flatMap(KeyState::drift);
+    boolean wasTrying = earlier.equals(Optional.of(Drift.TRYING)) && drift.isEmpty();
+    if (change.now().isPresent() && !drift.equals(earlier) && !wasTrying) {
+      logDrift(product + " " + key, product + "/" + key + ".json", drift);
+    }
+  }
+
+  /** An edit that was undone at once. A program may have read it. */
+  private void rewritten(Key key) {
+    KeyState state = index.keys(key.product()).get(key.name());
+    if (state != null && state.newest().isPresent() && state.drift().isEmpty()) {
+      Optional<KeyState> now = Optional.of(state);
+      logDrift("", key + ".json", Optional.empty());
+      replica.edited(key);
+      replica.changed(key, state.newest().get().version(), order(now));
+    }
+  }
+
+  private static boolean isEdited(Optional<KeyState> state) {
+    Optional<Drift> drift = state.flatMap(KeyState::drift);
+    return drift.equals(Optional.of(Drift.EDITED)) || drift.equals(Optional.of(Drift.BROKEN));
+  }
+
+  private static String order(Optional<KeyState> state) {
+    return state.flatMap(KeyState::newest).map(Entry::order).orElse("");
+  }
+
+  /** Returns the newest version, unless the file could not be written yet. */
+  private static Optional<Version> written(Optional<KeyState> state) {
+    return state
+        .filter(s -> !s.drift().equals(Optional.of(Drift.BEHIND)))
+        .flatMap(KeyState::version);
+  }
+
+  private void logDrift(String arguments, String file, Optional<Drift> drift) {
+    if (drift.isEmpty()) {
+      log.log(Level.INFO, file + " is again as published");
+      return;
+    }
+    String fix =
+        "; it stays. To undo this: serf-handler config restore %1$s. To publish it: serf-handler config publish %1$s FILE"
+            .formatted(arguments);
+    switch (drift.get()) {
+      case EDITED -> log.log(Level.WARNING, file + " was edited by hand" + fix);
+      case BROKEN -> log.log(Level.WARNING, file + " is no valid configuration any more" + fix);
+      case UNMANAGED -> log.log(Level.INFO, file + " was not published; it stays until an update");
+      case UNREADABLE -> log.log(Level.DEBUG, "cannot read " + file); // The store logs the fix.
+      case BEHIND -> log.log(Level.WARNING, "cannot write " + file + "; retrying soon");
+      case TRYING -> log.log(Level.DEBUG, file + " has a version that is not published yet");
+    }
+  }
+
+  /** Sends the messages of the algorithm. Failures are like messages that gossip loses. */
+  private final class Network implements GossipNetwork {
+    private final Publisher publisher;
+    private final Publisher ofStores;
+    private final Set<String> loggedOnce = new HashSet<>();
+    private boolean failing;
+
+    Network(Publisher.Limits limits) {
+      this.publisher = new Publisher(client, limits);
+      this.ofStores = new Publisher(client, limits, true);
+    }
+
+    @Override
+    public void digest(byte[] payload) {
+      attempt(() -> client.event(ConfigEvent.DIGEST.wireName(), Payload.of(payload)));
+    }
+
+    @Override
+    public void repair(String product, String key) {
+      attempt(
+          () -> {
+            Key place = new Key(product, key);
+            Optional<Update> update = replica.newest(place);
+            if (update.isPresent()) {
+              boolean fromStore = replica.store().history(place).get(0).isFromStore();
+              Publisher used = fromStore ? ofStores : publisher;
+              try {
+                Publisher.Way way = used.send(update.get(), snapshot.self(), tag.isOwn()).way();
+                log.log(Level.DEBUG, update.get() + " sent: " + way);
+                faults.sent(place, "");
+              } catch (TooLongException e) {
+                faults.sent(place, String.valueOf(e.getMessage()));
+                throw e;
+              }
+            }
+          });
+    }
+
+    private void attempt(Message message) {
+      try {
+        message.run();
+        failing = false;
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt(); // At the end of the process.
+      } catch (TooLongException e) {
+        String text = String.valueOf(e.getMessage());
+        if (loggedOnce.size() < MAX_LOGGED_ONCE && loggedOnce.add(text)) {
+          log.log(Level.WARNING, "cannot send a version to a node without it: " + text);
+        }
+      } catch (SerfException | StoreException | RejectedException e) {
+        boolean isKnown = failing || closing || e instanceof SerfClosedException;
+        log.log(isKnown ? Level.DEBUG : Level.WARNING, String.valueOf(e.getMessage()));
+        failing = true;
+      }
+    }
+
+    @Override
+    public boolean canPull(String node) {
+      return fetcher != null && fetcher.canPull(node);
+    }
+
+    @Override
+    public void pull(String product, String node) {
+      if (fetcher != null) {
+        fetcher.pull(product, node);
+      }
+    }
+
+    @Override
+    public String self() {
+      return tag.isOwn() ? snapshot.self() : "";
+    }
+
+    @Override
+    public boolean archivesDeletions() {
+      return replica.store().archivesDeletions();
+    }
+
+    @Override
+    public void archive(String product, List<String> keys) {
+      attempt(
+          () -> {
+            replica.store().archive(product, keys);
+            keys.forEach(key -> enqueue(() -> refresh(new Key(product, key))));
+          });
+    }
+  }
+
+  /** Closes the peer port and ends pending work; waits some seconds at most. */
+  @Override
+  public void close() {
+    closing = true;
+    if (server != null) {
+      server.close();
+    }
+    if (fetcher != null) {
+      fetcher.close();
+    }
+    worker.signal();
+    try {
+      boolean unused = !worker.isStarted() || ended.await(END.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    worker.close();
+    index.close();
+  }
+}

@@ -1,0 +1,24 @@
+package io.github.serfhandler.config.sync;
+
+/**
+ * Detects the end of a network partition from the number of alive members. Confined to one thread.
+ *
+ * <p>It is enough that the smaller side compares its configuration. There, the number grows by at
+ * least half. A node that joins a large cluster compares by itself.
+ */
+final class PartitionHealDetector {
+  /** The lowest number since the last comparison; 0 if unknown. */
+  private int lowest;
+
+  /** The agent did not answer, so something may have been missed. */
+  void lost() {
+    lowest = 0;
+  }
+
+  /** Records the number of alive members; returns whether it is time to compare. */
+  boolean seen(int alive) {
+    boolean grown = lowest == 0 || (2 * alive >= 3 * lowest && alive > lowest);
+    lowest = grown ? alive : Math.min(lowest, alive);
+    return grown;
+  }
+}

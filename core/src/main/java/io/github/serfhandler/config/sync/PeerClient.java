@@ -1,0 +1,337 @@
+package io.github.serfhandler.config.sync;
+
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.config.Authorship;
+import io.github.serfhandler.config.Entry;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.legacy.LegacyPeerFormat;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.TimedExchange;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ProtocolException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Requests configuration from other nodes over the peer port. Thread-safe.
+ *
+ * <p>Request and reply are JSON, encrypted by {@link MessageCipher}; the reply has a value on each
+ * line. There are three requests:
+ *
+ * <pre>{@code
+ * {"v":2,"product":"shop","after":"db"}    the keys after db, in order; none after the last one
+ *     {"key":"web","version":7,"sha256":"…","size":120,"order":"…"}
+ *     {"key":"zone","version":3,"size":0}                          deleted
+ * {"v":2,"product":"shop","keys":["web"]}  the newest versions; not all if they are long
+ *     {"key":"web","version":7,"signature":"…"}
+ *     {"port":80}                                                  the content; null if deleted
+ * {"v":2,"product":"shop","offered":{"key":"web","version":8,"sha256":"…"}}
+ *     {"key":"web","version":8}                                    not published yet
+ *     {"port":81}
+ * }</pre>
+ *
+ * <p>Instead of these, the reply can be {@code {"error":"…"}}.
+ */
+public final class PeerClient {
+  static final String PATH = "/v1";
+  static final int VERSION = 2;
+  private static final int MAX_HEAD_BYTES = 4 * 1024;
+
+  /** Maximum size of a reply before its encryption: the longest content and its first line. */
+  static final int MAX_REPLY_BYTES = Update.MAX_FILE_BYTES + 64 * 1024;
+
+  /**
+   * A key on another node. Immutable.
+   *
+   * @param size of the content in bytes
+   * @param signature of the version, if the peer has the first format
+   * @param order of the members, see {@link Update#order}
+   */
+  public record RemoteKey(
+      String name, Version revision, long size, Optional<String> signature, String order) {
+    /** Creates a key whose members are in the order of their names, as far as known. */
+    public RemoteKey(String name, Version revision, long size, Optional<String> signature) {
+      this(name, revision, size, signature, "");
+    }
+
+    /** Returns whether this replaces what this node has, as {@link Update} says. */
+    boolean replaces(Entry mine) {
+      return revision.isNewerThan(mine.version())
+          || (revision.equals(mine.version()) && order.compareTo(mine.order()) > 0);
+    }
+  }
+
+  private final MessageCipher cipher;
+  private final MessageCipher firstCipher;
+
+  /** The peers that know only {@link LegacyPeerFormat}. */
+  private final Set<InetSocketAddress> firstFormat = ConcurrentHashMap.newKeySet();
+
+  private final Duration timeout;
+
+  /** Creates a client with a timeout of 10 s for each request. */
+  public PeerClient(PeerSecret secret) {
+    this(secret, Duration.ofSeconds(10));
+  }
+
+  PeerClient(PeerSecret secret, Duration timeout) {
+    this.cipher = new MessageCipher(secret);
+    this.firstCipher = LegacyPeerFormat.cipher(secret);
+    this.timeout = timeout;
+  }
+
+  /**
+   * Sends the next requests to a peer in the first format. Without this, the peer rejects the first
+   * one and warns in its log that somebody does not know the secret.
+   */
+  void useFirstFormat(InetSocketAddress peer) {
+    firstFormat.add(peer);
+  }
+
+  /**
+   * Returns some of the keys that a node has of a product, in their order.
+   *
+   * @param after the last key of the previous call, {@code ""} for the first one
+   * @return empty if there are no more
+   * @throws PeerException without a valid reply
+   */
+  List<RemoteKey> keys(InetSocketAddress peer, String product, String after)
+      throws InterruptedException {
+    return request(
+        peer,
+        product,
+        () -> {
+          List<RemoteKey> keys = new ArrayList<>();
+          for (byte[] line : lines(peer, product, "after", JsonValue.of(after))) {
+            JsonValue in = JsonValue.parse(line);
+            long version = in.required("version").asLong();
+            Optional<JsonValue> sha256 = in.member("sha256");
+            Version revision =
+                sha256.isPresent()
+                    ? new Version(version, false, sha256.get().asText())
+                    : Version.ofDeletion(version);
+            long size = in.required("size").asLong();
+            String order = in.member("order").map(JsonValue::asText).orElse("");
+            String name = in.required("key").asText();
+            keys.add(new RemoteKey(name, revision, size, Optional.empty(), order));
+          }
+          return inOrder(keys, after);
+        },
+        () -> inOrder(LegacyPeerFormat.keys(firstConnection(peer), product, after), after));
+  }
+
+  private static List<RemoteKey> inOrder(List<RemoteKey> keys, String after) {
+    String last = after;
+    for (RemoteKey key : keys) {
+      if (NameRules.requireLegal("key", key.name()).compareTo(last) <= 0) {
+        throw new IllegalArgumentException("keys out of order");
+      }
+      last = key.name();
+    }
+    return keys;
+  }
+
+  /**
+   * Returns the newest versions that a node has of these keys.
+   *
+   * @return without keys that the node does not have, and without the last ones if they are long
+   * @throws PeerException without a valid reply
+   */
+  public List<Update> updates(InetSocketAddress peer, String product, List<RemoteKey> keys)
+      throws InterruptedException {
+    return request(
+        peer,
+        product,
+        () -> {
+          JsonArray names = JsonArray.ofTexts(keys.stream().map(RemoteKey::name).toList());
+          List<byte[]> lines = lines(peer, product, "keys", names);
+          List<Update> updates = new ArrayList<>();
+          for (int i = 0; i + 1 < lines.size(); i += 2) {
+            JsonValue head = JsonValue.parse(lines.get(i));
+            JsonValue content = JsonValue.parse(lines.get(i + 1));
+            updates.add(
+                Update.of(
+                        new Key(product, head.required("key").asText()),
+                        head.required("version").asLong(),
+                        content.isNull() ? Optional.empty() : Optional.of(content.asObject()))
+                    .withSignature(head.member("signature").map(JsonValue::asText))
+                    .with(Authorship.of(head)));
+          }
+          return updates;
+        },
+        () -> LegacyPeerFormat.updates(firstConnection(peer), product, keys));
+  }
+
+  /**
+   * Returns a version that a node offers before it is published.
+   *
+   * @throws PeerException without a valid reply, or if the content is not that of the version
+   */
+  Update offered(InetSocketAddress peer, Key key, Version version) throws InterruptedException {
+    return request(
+        peer,
+        key.product(),
+        () -> {
+          JsonObject wanted =
+              JsonObject.builder()
+                  .put("key", key.name())
+                  .put("version", version.number())
+                  .put("sha256", version.sha256())
+                  .build();
+          List<byte[]> lines = lines(peer, key.product(), "offered", wanted);
+          if (lines.size() != 2) {
+            throw new IllegalArgumentException(lines.size() + " lines");
+          }
+          JsonObject content = JsonValue.parse(lines.get(1)).asObject();
+          Update update = Update.of(key, version.number(), content);
+          if (!update.version().equals(version)) {
+            throw new IllegalArgumentException("another content than that of " + version);
+          }
+          return update;
+        },
+        () -> {
+          throw new ForbiddenException(); // The first format does not know this.
+        });
+  }
+
+  /** Sends requests to a peer and reads the replies. */
+  private interface Request<T> {
+    T send() throws IOException, InterruptedException;
+  }
+
+  /** The peer does not know the secret, or not this format. */
+  private static final class ForbiddenException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    ForbiddenException() {
+      super("request rejected; give both nodes the same peer secret");
+    }
+  }
+
+  /**
+   * Sends a request in the format that the peer knows.
+   *
+   * @param first the request for {@link LegacyPeerFormat}
+   */
+  private <T> T request(InetSocketAddress peer, String product, Request<T> newest, Request<T> first)
+      throws InterruptedException {
+    String problem;
+    Exception cause;
+    try {
+      if (firstFormat.contains(peer)) {
+        return first.send();
+      }
+      try {
+        return newest.send();
+      } catch (ForbiddenException e) {
+        T reply = first.send();
+        firstFormat.add(peer);
+        return reply;
+      }
+    } catch (JsonException | IllegalArgumentException | RejectedException e) {
+      problem = "invalid reply: " + e.getMessage();
+      cause = e;
+    } catch (IOException e) {
+      firstFormat.remove(peer); // It may have been updated.
+      problem = e.getMessage() == null ? e.toString() : e.getMessage();
+      cause = e;
+    }
+    throw new PeerException(
+        "cannot fetch configuration of %s from peer %s: %s".formatted(product, text(peer), problem),
+        cause);
+  }
+
+  /** Sends a request with one more member and returns the lines of the reply. */
+  private List<byte[]> lines(InetSocketAddress peer, String product, String name, JsonValue value)
+      throws IOException, InterruptedException {
+    JsonObject content =
+        JsonObject.builder().put("v", VERSION).put("product", product).put(name, value).build();
+    byte[] reply = send(peer, cipher, content.compact().getBytes(StandardCharsets.UTF_8));
+    List<byte[]> lines = lines(reply);
+    if (lines.size() == 1) {
+      Optional<JsonValue> error = JsonValue.parse(lines.get(0)).member("error");
+      if (error.isPresent()) {
+        throw new IOException(error.get().asText());
+      }
+    }
+    return lines;
+  }
+
+  private LegacyPeerFormat.Connection firstConnection(InetSocketAddress peer) {
+    return request -> send(peer, firstCipher, request);
+  }
+
+  private byte[] send(InetSocketAddress peer, MessageCipher with, byte[] content)
+      throws IOException, InterruptedException {
+    byte[] request = with.request(content);
+    byte[] reply = with.openReply(post(peer, request), request);
+    if (reply == null) {
+      throw new IOException("response authentication failed");
+    }
+    return reply;
+  }
+
+  /**
+   * Posts a body over HTTP/1.1 and returns that of the reply, which ends with the connection. The
+   * cipher notices if it is incomplete.
+   */
+  private byte[] post(InetSocketAddress peer, byte[] body)
+      throws IOException, InterruptedException {
+    String head =
+        "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\nConnection: close\r\n\r\n"
+            .formatted(PATH, text(peer), body.length);
+    byte[] request =
+        ByteBuffer.allocate(head.length() + body.length)
+            .put(head.getBytes(StandardCharsets.US_ASCII))
+            .put(body)
+            .array();
+    int max = MAX_HEAD_BYTES + MAX_REPLY_BYTES + MessageCipher.OVERHEAD;
+    return body(TimedExchange.run(peer, request, max, timeout));
+  }
+
+  /** Returns the body of an HTTP response. */
+  private static byte[] body(byte[] response) throws IOException {
+    int length = Math.min(response.length, MAX_HEAD_BYTES);
+    String start = new String(response, 0, length, StandardCharsets.ISO_8859_1);
+    int end = start.indexOf("\r\n\r\n");
+    if (start.startsWith("HTTP/1.1 403 ")) {
+      throw new ForbiddenException();
+    }
+    if (!start.startsWith("HTTP/1.1 200 ") || end < 0) {
+      throw new ProtocolException("this is not the peer port of a serf-handler");
+    }
+    return Arrays.copyOfRange(response, end + 4, response.length);
+  }
+
+  /** Returns an address as {@code 10.0.0.1:7947} or {@code [::1]:7947}. */
+  static String text(InetSocketAddress address) {
+    String text = address.toString();
+    return text.substring(text.indexOf('/') + 1);
+  }
+
+  private static List<byte[]> lines(byte[] text) {
+    List<byte[]> lines = new ArrayList<>();
+    int start = 0;
+    for (int i = 0; i < text.length; i++) {
+      if (text[i] == '\n') {
+        lines.add(Arrays.copyOfRange(text, start, i));
+        start = i + 1;
+      }
+    }
+    return lines;
+  }
+}

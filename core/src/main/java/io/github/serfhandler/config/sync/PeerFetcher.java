@@ -1,0 +1,400 @@
+package io.github.serfhandler.config.sync;
+
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.config.Announcement;
+import io.github.serfhandler.config.ConfigIndex;
+import io.github.serfhandler.config.ConfigStore.KeyState;
+import io.github.serfhandler.config.Entry;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.UpdateResult;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.config.sync.PeerClient.RemoteKey;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.util.Addresses;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Fetches configuration from other nodes over the peer port: announced versions that are too long
+ * for gossip, and everything newer of a product. Thread-safe; works on one thread, {@code
+ * config-fetch}. The next digest that differs repeats what fails or exceeds a limit.
+ */
+final class PeerFetcher implements AutoCloseable {
+  /**
+   * The tag that says where a member serves others: a port at the address that Serf has for it.
+   * Nodes of the first format write that address, too. Another address does not count: a member
+   * must not make others connect to machines of its choice.
+   */
+  static final String TAG = Publisher.PEER_TAG;
+
+  /** Address and port; an IPv6 address in brackets. */
+  private static final Pattern PLACE =
+      Pattern.compile("(?:\\[?([0-9a-fA-F.:]{2,39})]?:)?([1-9][0-9]{0,4})");
+
+  /** Maximum number of pending tasks. */
+  private static final int MAX_PENDING = 256;
+
+  /** All nodes receive an announcement at once, so they wait up to this time for each node. */
+  private static final long SPREAD_MILLIS = 10;
+
+  private static final long MAX_SPREAD_MILLIS = 5_000;
+
+  private static final int MAX_KEYS = 100_000;
+  private static final int BATCH_KEYS = 256;
+  private static final int BATCH_BYTES = 256 * 1024;
+  private static final long PULL_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+  /** Rejected versions are fetched again after this time, because the rules may have changed. */
+  private static final long REJECTED_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  private static final int MAX_REJECTED = 10_000;
+  private static final int MAX_LOGGED = 5;
+  private static final long GRACE_MILLIS = 500;
+  private static final long CLOSE_MILLIS = 1_500;
+
+  private final Replica replica;
+  private final ConfigIndex index;
+  private final PeerClient client;
+  private final BiConsumer<String, String> report;
+  private final Logger log;
+  private final ScheduledThreadPoolExecutor thread;
+  private volatile List<Member> others = List.of();
+
+  /** What the thread will do: {@code shop from node1} or {@code shop/db version 12}. */
+  private final Set<String> pending = ConcurrentHashMap.newKeySet();
+
+  /** The last version of each key that this node rejected. Used by the thread config-fetch. */
+  private final Map<String, Version> rejected = new HashMap<>();
+
+  private long rejectedSince;
+
+  /**
+   * Creates one that knows no members yet.
+   *
+   * @param report receives a product after each comparison with another node, and why it failed; an
+   *     empty reason if it did not
+   */
+  PeerFetcher(
+      Replica replica,
+      ConfigIndex index,
+      PeerClient client,
+      BiConsumer<String, String> report,
+      Logger log) {
+    this.replica = replica;
+    this.index = index;
+    this.client = client;
+    this.report = report;
+    this.log = log;
+    this.thread =
+        new ScheduledThreadPoolExecutor(
+            1,
+            work -> {
+              Thread made = new Thread(null, work, "config-fetch", 256 * 1024);
+              made.setDaemon(true);
+              return made;
+            },
+            new ThreadPoolExecutor.DiscardPolicy()); // After close() only.
+    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+  }
+
+  /**
+   * Sets the members of the cluster.
+   *
+   * @param ownTag the tag for the peer port of this process; another process can serve another one
+   *     under the same node name
+   */
+  void members(List<Member> members, String agentName, String ownTag) {
+    others =
+        members.stream()
+            .filter(m -> m.status() == MemberStatus.ALIVE)
+            .filter(m -> !m.name().equals(agentName) || !m.tag(TAG).equals(ownTag))
+            .toList();
+    for (Member member : others) {
+      InetSocketAddress address = address(member);
+      // Only nodes of the first format put their address into the tag.
+      if (address != null && member.tag(TAG).indexOf(':') >= 0) {
+        client.useFirstFormat(address);
+      }
+    }
+  }
+
+  /** Returns whether a node serves others. */
+  boolean canPull(String node) {
+    Member member = member(node);
+    return member != null && address(member) != null;
+  }
+
+  private @Nullable Member member(String name) {
+    for (Member member : others) {
+      if (member.name().equals(name)) {
+        return member;
+      }
+    }
+    return null;
+  }
+
+  /** Returns the address where a member serves others; null if it does not. */
+  static @Nullable InetSocketAddress address(Member member) {
+    InetAddress own = member.addr();
+    Matcher place = PLACE.matcher(member.tag(TAG));
+    if (own == null || !place.matches() || Integer.parseInt(place.group(2)) > Addresses.MAX_PORT) {
+      return null;
+    }
+    return place.group(1) == null || own.equals(Addresses.parse(place.group(1)))
+        ? new InetSocketAddress(own, Integer.parseInt(place.group(2)))
+        : null;
+  }
+
+  /** Fetches everything that a node has newer of a product. */
+  void pull(String product, String node) {
+    schedule(product + " from " + node, 0, () -> pullNow(product, node));
+  }
+
+  /** Fetches an announced version after a random delay. */
+  void fetch(Announcement version) {
+    schedule(version.toString(), delayMillis(), () -> fetchNow(version));
+  }
+
+  private long delayMillis() {
+    long spread = Math.min(MAX_SPREAD_MILLIS, others.size() * SPREAD_MILLIS);
+    return ThreadLocalRandom.current().nextLong(spread + 1);
+  }
+
+  /** Fetches a version that is not published yet, as {@link Replica.Listener#offered}. */
+  void fetchOffered(Key key, Version version, String holder, Consumer<String> problem) {
+    schedule(
+        "offered %s %s %s".formatted(key, version, version.sha256()),
+        delayMillis(),
+        () -> {
+          try {
+            if (replica.store().content(key, version).isEmpty()) {
+              replica.store().offer(client.offered(addressOf(holder), key, version));
+            }
+          } catch (PeerException | StoreException | RejectedException e) {
+            problem.accept(String.valueOf(e.getMessage()));
+          }
+        });
+  }
+
+  private InetSocketAddress addressOf(String holder) {
+    Member peer = member(holder);
+    InetSocketAddress address = peer == null ? null : address(peer);
+    if (address == null) {
+      throw new PeerException(holder + " has no peer port that this node can reach", null);
+    }
+    return address;
+  }
+
+  /** A task that may wait. */
+  private interface Task {
+    void run() throws InterruptedException;
+  }
+
+  /** Runs a task later, unless the same is pending. */
+  private void schedule(String name, long delayMillis, Task task) {
+    if (pending.size() >= MAX_PENDING || !pending.add(name)) {
+      return;
+    }
+    var unused =
+        thread.schedule(
+            () -> {
+              pending.remove(name);
+              try {
+                task.run();
+              } catch (InterruptedException e) {
+                Thread.currentThread().interrupt(); // By close() only.
+              } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
+                log.log(Level.ERROR, "internal error while fetching configuration", e);
+              }
+            },
+            delayMillis,
+            TimeUnit.MILLISECONDS);
+  }
+
+  private void fetchNow(Announcement version) throws InterruptedException {
+    Key key = version.key();
+    RemoteKey missing =
+        new RemoteKey(key.name(), version.version(), version.size(), version.signature());
+    String problem = "no node serves this product";
+    for (Member peer : peersWith(version)) {
+      if (!isMissing(version)) {
+        return;
+      }
+      try {
+        fetch(key.product(), List.of(missing), peer);
+        problem = "not received from " + peer.name();
+      } catch (PeerException | StoreException | RejectedException e) {
+        problem = String.valueOf(e.getMessage());
+      }
+    }
+    if (isMissing(version)) {
+      replica.missed(key, version.version(), "cannot fetch it from other nodes: " + problem);
+      log.log(
+          Level.WARNING,
+          "cannot fetch " + version + ": " + problem + "; retrying when a node announces it again");
+    }
+  }
+
+  private boolean isMissing(Announcement version) throws InterruptedException {
+    return !isRejected(version.key().toString(), version.version())
+        && replica.isNewer(version.key(), version.version());
+  }
+
+  /** Returns two random nodes that may have it by now, and the one that announced it. */
+  private List<Member> peersWith(Announcement version) {
+    List<Member> peers = new ArrayList<>();
+    List<Member> holder = new ArrayList<>();
+    for (Member member : others) {
+      if (address(member) != null) {
+        if (member.name().equals(version.holder())) {
+          holder.add(member);
+        } else if (NameRules.names(member.tag("products")).contains(version.key().product())) {
+          peers.add(member);
+        }
+      }
+    }
+    Collections.shuffle(peers);
+    holder.addAll(0, peers.subList(0, Math.min(2, peers.size())));
+    return holder;
+  }
+
+  private void pullNow(String product, String node) throws InterruptedException {
+    Member peer = member(node);
+    InetSocketAddress address = peer == null ? null : address(peer);
+    if (peer == null || address == null) {
+      return;
+    }
+    long start = System.nanoTime();
+    int fetched = 0;
+    int compared = 0;
+    try {
+      List<RemoteKey> page = client.keys(address, product, "");
+      while (!page.isEmpty() && compared < MAX_KEYS && System.nanoTime() - start < PULL_NANOS) {
+        compared += page.size();
+        fetched += fetchNewer(product, page, peer);
+        page = client.keys(address, product, page.get(page.size() - 1).name());
+      }
+      report.accept(product, "");
+    } catch (PeerException | StoreException | RejectedException e) {
+      report.accept(product, String.valueOf(e.getMessage()));
+      log.log(Level.WARNING, String.valueOf(e.getMessage()));
+    }
+    log.log(
+        fetched > 0 ? Level.INFO : Level.DEBUG,
+        product + " compared with " + node + ": " + compared + " keys, " + fetched + " fetched");
+  }
+
+  /** Fetches those of the keys that are newer, and returns their number. */
+  private int fetchNewer(String product, List<RemoteKey> keys, Member peer)
+      throws InterruptedException {
+    int fetched = 0;
+    List<RemoteKey> batch = new ArrayList<>();
+    long bytes = 0;
+    for (RemoteKey key : keys) {
+      Optional<Entry> mine =
+          Optional.ofNullable(index.keys(product).get(key.name())).flatMap(KeyState::newest);
+      if ((mine.isPresent() && !key.replaces(mine.get()))
+          || isRejected(product + "/" + key.name(), key.revision())) {
+        continue;
+      }
+      if (batch.size() == BATCH_KEYS || (bytes > 0 && bytes + key.size() > BATCH_BYTES)) {
+        fetched += fetch(product, batch, peer);
+        batch = new ArrayList<>();
+        bytes = 0;
+      }
+      batch.add(key);
+      bytes += key.size();
+    }
+    return batch.isEmpty() ? fetched : fetched + fetch(product, batch, peer);
+  }
+
+  /** Fetches the newest versions of some keys, stores them, and returns their number. */
+  private int fetch(String product, List<RemoteKey> keys, Member peer) throws InterruptedException {
+    InetSocketAddress address = Objects.requireNonNull(address(peer));
+    int problems = 0;
+    try {
+      List<Update> updates = client.updates(address, product, keys);
+      for (Map.Entry<Update, UpdateResult> each :
+          replica.applyAll(updates, "peer " + peer.name()).entrySet()) {
+        Update update = each.getKey();
+        UpdateResult result = each.getValue();
+        if (result.result() == UpdateResult.Result.REJECTED) {
+          reject(update.key().toString(), update.version());
+        }
+        if (result.isError() && problems++ < MAX_LOGGED) {
+          log.log(
+              Level.WARNING,
+              "cannot apply %s from peer %s: %s"
+                  .formatted(update, peer.name(), result.notice().orElse("")));
+        }
+      }
+      return updates.size();
+    } catch (OutOfMemoryError | StackOverflowError e) {
+      // Long contents come alone, so others are hardly concerned.
+      for (RemoteKey key : keys) {
+        reject(product + "/" + key.name(), key.revision());
+      }
+      log.log(
+          Level.WARNING,
+          "reading %s/%s from peer %s takes too much memory; make it smaller"
+              .formatted(product, keys.get(0).name(), peer.name()));
+      return 0;
+    }
+  }
+
+  private boolean isRejected(String name, Version revision) {
+    if (System.nanoTime() - rejectedSince > REJECTED_NANOS) {
+      rejected.clear();
+    }
+    return revision.equals(rejected.get(name));
+  }
+
+  private void reject(String name, Version revision) {
+    if (rejected.isEmpty() || rejected.size() >= MAX_REJECTED) {
+      rejected.clear();
+      rejectedSince = System.nanoTime();
+    }
+    rejected.put(name, revision);
+  }
+
+  /** Ends pending work; waits at most 2 s. */
+  @Override
+  public void close() {
+    thread.shutdown();
+    try {
+      // No interrupt at once: it would close a file that is just being written.
+      if (!thread.awaitTermination(GRACE_MILLIS, TimeUnit.MILLISECONDS)) {
+        var unused = thread.shutdownNow();
+        boolean ignored = thread.awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package io.github.serfhandler.config.sync;
+
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.client.TagChange;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+
+/**
+ * The tag {@link PeerFetcher#TAG} of this node, which tells the others where to fetch. Confined to
+ * one thread, except for {@link #problem}.
+ *
+ * <p>The tag is set whenever it is missing: after a start, and after a restart or reload of the
+ * agent. If another process of this node serves its own port, the tag stays, and the digests of
+ * this process have no name, so that nobody asks the wrong one.
+ */
+final class PeerPortTag {
+  private static final Duration RETRY = Duration.ofSeconds(10);
+
+  private final SerfClient client;
+  private final Logger log;
+  private long nextTry;
+  private boolean isOwn;
+  private volatile String problem = "";
+
+  PeerPortTag(SerfClient client, long now, Logger log) {
+    this.client = client;
+    this.nextTry = now;
+    this.log = log;
+  }
+
+  /** Returns whether the tag names the port of this process. */
+  boolean isOwn() {
+    return isOwn;
+  }
+
+  /** Returns why others cannot fetch from this node; empty if they can. */
+  String problem() {
+    return problem;
+  }
+
+  /** Sets the tag if this node, as Serf shows it, does not have it. */
+  void announce(InetSocketAddress port, Member self, long now) {
+    String tag = self.tag(PeerFetcher.TAG);
+    String value = Integer.toString(port.getPort());
+    if (tag.equals(value)) {
+      isOwn = true;
+      problem = "";
+      return;
+    }
+    if (now - nextTry < 0) {
+      return;
+    }
+    nextTry = now + RETRY.toNanos();
+    InetAddress address = self.addr();
+    InetSocketAddress other = PeerFetcher.address(self);
+    isOwn = false;
+    // The tag of the first format has the address of this port, too.
+    if (other != null && other.getPort() != port.getPort() && answers(other)) {
+      report(
+          "another serf-handler of this node serves the peer port %s, so other nodes cannot fetch from this one. Run only one with peer.listen; a store can be followed by serf-handler agent, too"
+              .formatted(tag));
+      return;
+    }
+    InetAddress listening = port.getAddress();
+    if (address != null && !listening.isAnyLocalAddress() && !listening.equals(address)) {
+      report(
+          "other nodes cannot reach the peer port: it listens on %1$s, and Serf announces this node at %2$s; set peer.listen to %2$s or 0.0.0.0"
+              .formatted(listening.getHostAddress(), address.getHostAddress()));
+    }
+    try {
+      client.setTags(TagChange.none().set(PeerFetcher.TAG, value));
+      isOwn = true;
+    } catch (SerfException e) {
+      report(cannotChange(e));
+    }
+  }
+
+  /** Removes the tag if it names the port of this process, which ends. */
+  void withdraw() {
+    if (isOwn) {
+      isOwn = false;
+      try {
+        client.setTags(TagChange.none().delete(PeerFetcher.TAG));
+      } catch (SerfException e) {
+        log.log(Level.DEBUG, cannotChange(e)); // The agent often ends first.
+      }
+    }
+  }
+
+  private static String cannotChange(SerfException e) {
+    return "cannot change the tag " + PeerFetcher.TAG + " of this node: " + e.getMessage();
+  }
+
+  private static boolean answers(InetSocketAddress port) {
+    try (Socket socket = new Socket()) {
+      socket.connect(port, 1000);
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private void report(String found) {
+    log.log(found.equals(problem) ? Level.DEBUG : Level.WARNING, found);
+    problem = found;
+  }
+}

@@ -1,0 +1,282 @@
+package io.github.serfhandler.config.sync;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.config.ConfigIndex;
+import io.github.serfhandler.config.ConfigStore.KeyState;
+import io.github.serfhandler.config.Entry;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.legacy.LegacyPeerFormat;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.http.HttpServer;
+import io.github.serfhandler.util.http.ServerRequest;
+import io.github.serfhandler.util.http.ServerResponse;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * The peer port: sends the configuration of this node to nodes with the same secret. Thread-safe.
+ * {@link PeerClient} describes the messages.
+ */
+final class PeerServer implements AutoCloseable {
+  /**
+   * Each can keep a reply of {@link PeerClient#MAX_REPLY_BYTES} in memory while nobody reads it.
+   */
+  private static final int MAX_CONNECTIONS = 8;
+
+  private static final int MAX_REQUEST_BYTES = 64 * 1024;
+  private static final int MAX_KEYS = 1000;
+  private static final int MAX_LOGGED_CLIENTS = 64;
+
+  private final MessageCipher cipher;
+  private final MessageCipher firstCipher;
+  private final Replica replica;
+  private final ConfigIndex index;
+  private final Logger log;
+  private final HttpServer http;
+  private final InetSocketAddress address;
+
+  @GuardedBy("this")
+  private final Set<InetAddress> rejectedClients = new HashSet<>();
+
+  @GuardedBy("this")
+  private String lastProblem = "";
+
+  /**
+   * Opens the port.
+   *
+   * @param index selects what is sent
+   * @throws PeerException if it cannot listen at this address
+   */
+  PeerServer(
+      InetSocketAddress address,
+      PeerSecret secret,
+      Replica replica,
+      ConfigIndex index,
+      Logger log) {
+    this.cipher = new MessageCipher(secret);
+    this.firstCipher = LegacyPeerFormat.cipher(secret);
+    this.replica = replica;
+    this.index = index;
+    this.log = log;
+    this.http =
+        new HttpServer(
+            new HttpServer.Options(
+                address,
+                Optional.empty(),
+                MAX_REQUEST_BYTES,
+                MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Optional.empty()),
+            log);
+    http.route("POST", PeerClient.PATH, this::answer);
+    try {
+      http.start();
+      this.address = http.address(); // A closed port has none.
+    } catch (IOException e) {
+      throw new PeerException(
+          "cannot open the peer port %s: %s; give it an address of this machine and a free port"
+              .formatted(PeerClient.text(address), e.getMessage()),
+          e);
+    }
+  }
+
+  /** Returns the address of the port, also after its end. */
+  InetSocketAddress address() {
+    return address;
+  }
+
+  private CompletionStage<ServerResponse> answer(ServerRequest request) {
+    byte[] reply =
+        cipher.answer(request.body(), in -> reply(in, this::writeReply, PeerServer::error));
+    if (reply == null) {
+      reply =
+          firstCipher.answer(
+              request.body(), in -> reply(in, this::writeFirstReply, LegacyPeerFormat::error));
+    }
+    if (reply == null) {
+      logRejected(request.client());
+    }
+    return new ServerResponse(
+            reply == null ? 403 : 200,
+            "application/octet-stream",
+            Map.of("Connection", "close"),
+            reply == null ? new byte[0] : reply)
+        .now();
+  }
+
+  private synchronized void logRejected(InetAddress client) {
+    if (rejectedClients.size() < MAX_LOGGED_CLIENTS && rejectedClients.add(client)) {
+      log.log(
+          Level.WARNING,
+          "rejected a request to the peer port from %s, which does not have this node's peer secret (logged once for each address). Give both nodes the same secret, or block others from this port"
+              .formatted(client.getHostAddress()));
+    }
+  }
+
+  /** Writes the reply to a request. */
+  private interface ReplyWriter {
+    void write(JsonValue request, ByteArrayOutputStream out) throws InterruptedException;
+  }
+
+  /**
+   * Returns the reply; one at a time, because a long content takes several MiB of memory.
+   *
+   * @param error makes the reply from a problem
+   */
+  private synchronized byte[] reply(
+      byte[] request, ReplyWriter writer, Function<String, byte[]> error) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try {
+      writer.write(JsonValue.parse(request), out);
+      lastProblem = "";
+      return out.toByteArray();
+    } catch (PeerException e) {
+      return error.apply(String.valueOf(e.getMessage()));
+    } catch (JsonException e) {
+      return error.apply("it received an invalid request: " + e.getMessage());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return error.apply("it is being stopped");
+    } catch (RuntimeException e) {
+      String problem = String.valueOf(e.getMessage());
+      log.log(
+          problem.equals(lastProblem) ? Level.DEBUG : Level.WARNING,
+          "cannot send configuration to other nodes: " + problem);
+      lastProblem = problem;
+      return error.apply("it cannot read its configuration; see its log");
+    }
+  }
+
+  private void writeReply(JsonValue request, ByteArrayOutputStream out)
+      throws InterruptedException {
+    String product = request.required("product").asText();
+    if (request.required("v").asLong() != PeerClient.VERSION) {
+      throw new PeerException(
+          "it uses another version of the protocol; update serf-handler on both nodes", null);
+    }
+    requireProduct(product);
+    Optional<JsonValue> keys = request.member("keys");
+    Optional<JsonValue> offered = request.member("offered");
+    if (offered.isPresent()) {
+      writeOffered(out, product, offered.get());
+    } else if (keys.isPresent()) {
+      writeUpdates(out, product, keys.get());
+    } else {
+      writeKeys(out, product, request.required("after").asText());
+    }
+  }
+
+  private void writeFirstReply(JsonValue request, ByteArrayOutputStream out)
+      throws InterruptedException {
+    String product = request.required("product").asText();
+    requireProduct(product);
+    LegacyPeerFormat.reply(request, index.keys(product), replica.store(), out);
+  }
+
+  private void requireProduct(String product) {
+    if (!replica.shared().contains(product)) {
+      throw new PeerException(LegacyPeerFormat.NO_PRODUCT, null);
+    }
+  }
+
+  private static byte[] error(String message) {
+    return (JsonObject.builder().put("error", message).build().compact() + "\n").getBytes(UTF_8);
+  }
+
+  private void writeKeys(ByteArrayOutputStream out, String product, String after) {
+    int count = 0;
+    // The character 0 is in no name, so this is the first name after it.
+    for (Map.Entry<String, KeyState> key : index.keys(product).tailMap(after + '\0').entrySet()) {
+      if (count == MAX_KEYS) {
+        return;
+      }
+      Optional<Entry> newest = key.getValue().newest();
+      if (newest.isPresent()) {
+        Version version = newest.get().version();
+        JsonObject.Builder line =
+            JsonObject.builder()
+                .put("key", key.getKey())
+                .put("version", version.number())
+                .put("size", newest.get().size());
+        if (!newest.get().order().isEmpty()) {
+          line.put("order", newest.get().order());
+        }
+        boolean deleted = version.deleted();
+        writeLine(out, deleted ? line : line.put("sha256", version.sha256()));
+        count++;
+      }
+    }
+  }
+
+  private void writeUpdates(ByteArrayOutputStream out, String product, JsonValue keys)
+      throws InterruptedException {
+    for (JsonValue key : keys.asArray()) {
+      String name = key.asText();
+      Optional<Entry> entry =
+          Optional.ofNullable(index.keys(product).get(name)).flatMap(KeyState::newest);
+      int size = entry.isPresent() ? entry.get().size() : 0;
+      if (out.size() > 0 && out.size() + size > Update.MAX_FILE_BYTES) {
+        return; // The client requests the others again.
+      }
+      // The index does not know yet what a command has just stored here and announced.
+      Optional<Update> newest =
+          NameRules.isLegal(name) ? replica.newest(new Key(product, name)) : Optional.empty();
+      if (newest.isPresent()) {
+        writeUpdate(out, newest.get());
+      }
+    }
+  }
+
+  private void writeOffered(ByteArrayOutputStream out, String product, JsonValue wanted)
+      throws InterruptedException {
+    String name = NameRules.requireLegal("key", wanted.required("key").asText());
+    long number = wanted.required("version").asLong();
+    Key key = new Key(product, name);
+    Version version = new Version(number, false, wanted.required("sha256").asText());
+    Optional<JsonObject> content = replica.store().content(key, version);
+    if (content.isEmpty()) {
+      throw new PeerException("it does not offer %s %s any more".formatted(key, version), null);
+    }
+    writeUpdate(out, Update.of(key, number, content));
+  }
+
+  private static void writeUpdate(ByteArrayOutputStream out, Update update) {
+    JsonObject.Builder head =
+        JsonObject.builder()
+            .put("key", update.key().name())
+            .put("version", update.version().number());
+    update.signature().ifPresent(signature -> head.put("signature", signature));
+    writeLine(out, update.authorship().addTo(head));
+    out.writeBytes(update.content().map(JsonObject::line).orElseGet(() -> "null".getBytes(UTF_8)));
+    out.write('\n');
+  }
+
+  private static void writeLine(ByteArrayOutputStream out, JsonObject.Builder line) {
+    out.writeBytes(line.build().compact().getBytes(UTF_8));
+    out.write('\n');
+  }
+
+  /** Closes the port; waits at most 2 s. */
+  @Override
+  public void close() {
+    http.close();
+  }
+}

@@ -1,0 +1,20 @@
+package io.github.serfhandler.config.sync;
+
+import io.github.serfhandler.config.publish.Publisher;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * How the copies are kept in sync. Immutable.
+ *
+ * @param digestMax maximum time between two digests of a product
+ * @param limits maximum sizes of messages
+ * @param secret the secret of the peer port; empty if nothing is fetched from peers
+ * @param listen the address of the peer port; empty if this node does not serve others
+ */
+public record SyncSettings(
+    Duration digestMax,
+    Publisher.Limits limits,
+    Optional<PeerSecret> secret,
+    Optional<InetSocketAddress> listen) {}

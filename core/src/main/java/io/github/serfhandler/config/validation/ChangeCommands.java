@@ -1,0 +1,387 @@
+package io.github.serfhandler.config.validation;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.exec.ProgramResult;
+import io.github.serfhandler.exec.ProgramRunner;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.files.managed.FollowUp;
+import io.github.serfhandler.files.managed.ManagedFiles;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * What the commands of rules have to handle: the last change of each key since their last
+ * successful run. {@link ManagedFiles} runs them. Thread-safe; {@link #changed} never waits.
+ *
+ * <p>Rules with the same command share one run. Pending changes are saved in {@code
+ * pending-commands.json} and delivered after a restart.
+ */
+public final class ChangeCommands implements Replica.Listener, AutoCloseable {
+  /** The name of the file in {@link StateFile#FOLDER} that lists the commands that fail. */
+  public static final String STATUS_FILE = "commands.json";
+
+  /** The maximum number of keys in one run; older ones are dropped. */
+  static final int MAX_KEYS = 1000;
+
+  /** The maximum size of the changes in a variable, in bytes; Linux allows 128 KiB. */
+  private static final int MAX_VARIABLE = 64 * 1024;
+
+  private static final String MORE_CHANGES = "SERF_HANDLER_MORE_CHANGES";
+
+  private final List<RuleCommand> commands = new ArrayList<>();
+  private final Path confDir;
+  private final StateFile pendingFile;
+  private final StateFile statusFile;
+
+  /** The last reported version of each key; several threads may report the same. */
+  private final Map<Key, Reported> reported = new ConcurrentHashMap<>();
+
+  /** A version whose members have an order, as {@link Replica.Listener#changed} gets it. */
+  private record Reported(Version version, String order) {}
+
+  /** Creates the commands with the changes that an earlier process has left. */
+  public ChangeCommands(List<Rule> rules, FileStore store, Path confDir, System.Logger log) {
+    this.confDir = confDir;
+    this.pendingFile = new StateFile(store, confDir, "pending-commands.json", log);
+    this.statusFile = new StateFile(store, confDir, STATUS_FILE, log);
+    Map<Program, RuleCommand> byProgram = new LinkedHashMap<>();
+    Set<String> names = ConcurrentHashMap.newKeySet();
+    for (Rule rule : rules) {
+      if (rule.run().isPresent()) {
+        String name = rule.toString();
+        for (int i = 2; !names.add(name); i++) {
+          name = rule + " #" + i;
+        }
+        byProgram
+            .computeIfAbsent(ManagedFiles.command(rule.run().get()), same -> new RuleCommand())
+            .rules
+            .put(name, rule);
+      }
+    }
+    commands.addAll(byProgram.values());
+    if (!commands.isEmpty()) { // Otherwise the files may be those of another process.
+      boolean unused =
+          pendingFile.read(
+              false,
+              saved -> {
+                saved.asObject().members().forEach(this::restore);
+                return true;
+              });
+      writeStatus();
+    }
+  }
+
+  /** Returns the commands, each once. */
+  public List<FollowUp> followUps() {
+    return List.copyOf(commands);
+  }
+
+  /** Reports a change of a key whose members are sorted. */
+  @Override
+  public void changed(Key key, Version version) {
+    changed(key, version, "");
+  }
+
+  /** Reports a change; those of one key in their order. */
+  @Override
+  public void changed(Key key, Version version, String order) {
+    Reported now = new Reported(version, order);
+    if (commands.isEmpty() || now.equals(reported.put(key, now))) {
+      return;
+    }
+    for (RuleCommand command : commands) {
+      if (command.matches(key)) {
+        command.add(change(key, version));
+        command.signal.run();
+      }
+    }
+  }
+
+  /** Equal content changes nothing, so no command runs. */
+  @Override
+  public void renewed(Key key, Version version) {
+    Reported before = reported.get(key);
+    reported.put(key, new Reported(version, before == null ? "" : before.order));
+  }
+
+  /** An application may have read the edited file, so the same version is a change again. */
+  @Override
+  public void edited(Key key) {
+    reported.remove(key);
+  }
+
+  @Override
+  public void removed(Key key) {
+    reported.remove(key); // If the node returns to the product, its files are new.
+  }
+
+  /** Returns a change as the commands receive it. */
+  private static JsonObject change(Key key, Version version) {
+    return JsonObject.builder()
+        .put("change", version.deleted() ? "deleted" : "updated")
+        .put("key", key.name())
+        .put("product", key.product())
+        .put("version", version.number())
+        .build();
+  }
+
+  /** Saves what is pending for the next process; after the end of all runs. */
+  @Override
+  public void close() {
+    if (!commands.isEmpty()) {
+      save();
+      statusFile.remove();
+    }
+  }
+
+  /** Writes which commands fail. */
+  private synchronized void writeStatus() {
+    List<JsonObject> failing = new ArrayList<>();
+    for (RuleCommand command : commands) {
+      if (!command.failure.isEmpty()) {
+        failing.add(
+            JsonObject.builder()
+                .put("name", command.toString())
+                .put("problem", command.failure)
+                .build());
+      }
+    }
+    statusFile.writeStatus(JsonObject.builder().put("failing", JsonArray.of(failing)));
+  }
+
+  /** Gives the changes of a rule that does not exist any more to those that match the key. */
+  private void restore(String name, JsonValue changes) {
+    boolean exists = commands.stream().anyMatch(command -> command.rules.containsKey(name));
+    for (JsonValue change : changes.asArray()) {
+      for (RuleCommand command : commands) {
+        if (exists ? command.rules.containsKey(name) : command.matches(key(change.asObject()))) {
+          command.add(change.asObject());
+        }
+      }
+    }
+  }
+
+  /** Writes the pending changes by rule, or removes the file if there are none. */
+  private synchronized void save() {
+    JsonObject.Builder all = JsonObject.builder();
+    for (RuleCommand command : commands) {
+      List<JsonObject> changes = command.changes();
+      if (!changes.isEmpty()) {
+        all.put(command.rules.keySet().iterator().next(), JsonArray.of(changes));
+      }
+    }
+    JsonObject pending = all.build();
+    if (pending.size() == 0) {
+      pendingFile.remove();
+    } else {
+      pendingFile.write(pending.compact() + "\n");
+    }
+  }
+
+  /**
+   * Returns a listener that runs the commands once for each change, one after the other, for a
+   * process that ends soon.
+   */
+  public static Replica.Listener runOnce(List<Rule> rules, Path confDir, System.Logger log) {
+    return new Replica.Listener() {
+      @Override
+      public void changed(Key key, Version version) {
+        try {
+          for (Rule rule : rules) {
+            if (rule.run().isPresent() && rule.match().matches(key)) {
+              runOnce(rule, List.of(change(key, version)), confDir, log);
+            }
+          }
+        } catch (InterruptedException e) {
+          Thread.currentThread().interrupt(); // The caller reports the timeout of the handler.
+        }
+      }
+    };
+  }
+
+  private static void runOnce(Rule rule, List<JsonObject> changes, Path confDir, System.Logger log)
+      throws InterruptedException {
+    FollowUp.Changes input = input(changes, confDir, false);
+    Program program = rule.run().orElseThrow().with(input.variables());
+    ProgramResult result = new ProgramRunner().runOrLeave(program, input.input(), rule.logOutput());
+    String name = "the command for changes of " + rule;
+    if (result.end() == ProgramResult.End.TIMED_OUT) {
+      log.log(
+          Level.WARNING,
+          name
+              + " takes longer than its timeout; it goes on without this process, and nobody"
+              + " repeats it if it fails");
+    } else if (!result.succeeded()) {
+      log.log(Level.WARNING, name + " failed: " + result.reason(program));
+      if (rule.logOutput()) {
+        result.output().forEach(line -> log.log(Level.WARNING, name + ": " + line));
+      }
+    }
+  }
+
+  private static FollowUp.Changes input(List<JsonObject> changes, Path confDir, boolean more) {
+    JsonObject last = changes.get(changes.size() - 1);
+    Key key = key(last);
+    String json = JsonArray.of(changes).compact();
+    byte[] bytes = (json + "\n").getBytes(StandardCharsets.UTF_8);
+    Map<String, String> variables = new TreeMap<>();
+    variables.put("SERF_HANDLER_PRODUCT", key.product());
+    variables.put("SERF_HANDLER_KEY", key.name());
+    variables.put("SERF_HANDLER_VERSION", last.required("version").compact());
+    variables.put("SERF_HANDLER_FILE", key.file(confDir).toAbsolutePath().toString());
+    variables.put("SERF_HANDLER_CHANGE", last.required("change").asText());
+    if (bytes.length <= MAX_VARIABLE) {
+      variables.put("SERF_HANDLER_CHANGES", json);
+    }
+    if (more) {
+      variables.put(MORE_CHANGES, "true");
+    }
+    Set<String> keys =
+        changes.stream().map(change -> key(change).toString()).collect(Collectors.toSet());
+    return new FollowUp.Changes(keys, variables, bytes);
+  }
+
+  private static Key key(JsonObject change) {
+    return new Key(change.required("product").asText(), change.required("key").asText());
+  }
+
+  /** The command of one rule, or of several rules with the same one. */
+  private final class RuleCommand implements FollowUp {
+    /** The rules by their unique names. */
+    private final Map<String, Rule> rules = new LinkedHashMap<>();
+
+    private volatile Runnable signal = () -> {};
+    private volatile String failure = "";
+
+    /** The last change of each key, the newest last. */
+    @GuardedBy("this")
+    private final Map<Key, JsonObject> pending = new LinkedHashMap<>();
+
+    @GuardedBy("this")
+    private boolean dropped;
+
+    boolean matches(Key key) {
+      return rules.values().stream().anyMatch(rule -> rule.match().matches(key));
+    }
+
+    synchronized void add(JsonObject change) {
+      Key key = key(change);
+      pending.remove(key); // So that it becomes the newest.
+      pending.put(key, change);
+      if (pending.size() > MAX_KEYS) {
+        Iterator<Key> oldest = pending.keySet().iterator();
+        oldest.next();
+        oldest.remove();
+        dropped = true;
+      }
+    }
+
+    synchronized List<JsonObject> changes() {
+      return List.copyOf(pending.values());
+    }
+
+    private Duration longest(Function<Rule, Duration> time) {
+      return rules.values().stream().map(time).max(Duration::compareTo).orElseThrow();
+    }
+
+    @Override
+    public Program program() {
+      Program any = rules.values().iterator().next().run().orElseThrow();
+      return any.with(longest(rule -> rule.run().orElseThrow().timeout()));
+    }
+
+    @Override
+    public Duration quiet() {
+      return longest(Rule::quiet);
+    }
+
+    @Override
+    public Duration spread() {
+      return longest(Rule::spread);
+    }
+
+    @Override
+    public boolean logsOutput() {
+      return rules.values().stream().allMatch(Rule::logOutput);
+    }
+
+    @Override
+    public void onChange(Runnable next) {
+      signal = next;
+    }
+
+    @Override
+    public synchronized Set<String> pendingKeys() {
+      return pending.keySet().stream().map(Key::toString).collect(Collectors.toSet());
+    }
+
+    @Override
+    public Changes pending() {
+      save();
+      synchronized (this) {
+        return pending.isEmpty()
+            ? Changes.NONE
+            : input(List.copyOf(pending.values()), confDir, dropped);
+      }
+    }
+
+    @Override
+    public Changes without(Set<String> keys, Changes all) {
+      List<JsonObject> left = new ArrayList<>();
+      for (JsonValue each : JsonValue.parse(all.input()).asArray()) {
+        JsonObject change = each.asObject();
+        if (!keys.contains(key(change).toString())) {
+          left.add(change);
+        }
+      }
+      return left.isEmpty()
+          ? Changes.NONE
+          : input(left, confDir, all.variables().containsKey(MORE_CHANGES));
+    }
+
+    @Override
+    public void ended(Changes handled, String why) {
+      failure = why;
+      if (why.isEmpty()) {
+        forget(handled);
+      }
+      writeStatus();
+      save();
+    }
+
+    /** Forgets the changes that a run has received; later ones of the same keys stay. */
+    private synchronized void forget(Changes handled) {
+      if (!handled.isEmpty()) {
+        JsonValue.parse(handled.input())
+            .asArray()
+            .forEach(change -> pending.values().remove(change));
+        dropped = false;
+      }
+    }
+
+    @Override
+    public String toString() {
+      return String.join(", ", rules.keySet());
+    }
+  }
+}

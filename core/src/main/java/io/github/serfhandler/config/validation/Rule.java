@@ -1,0 +1,78 @@
+package io.github.serfhandler.config.validation;
+
+import io.github.serfhandler.exec.Program;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * A rule for configuration: what a content must satisfy, and what runs after a change. Immutable.
+ *
+ * @param match the keys
+ * @param schema the schema of the content
+ * @param check a program that must exit with status 0 before a content is accepted; see {@link
+ *     Rules}
+ * @param run a program to run after a change; see {@link ChangeCommands}
+ * @param quiet {@code run} waits until nothing has changed for this time, but at most ten times as
+ *     long
+ * @param spread the time over which the nodes distribute their runs; zero to run at once
+ * @param logOutput whether to log what {@code check} and {@code run} print when they fail; this may
+ *     contain the configuration
+ * @param rolling whether changes must go from node to node; empty if the rule does not say it
+ */
+public record Rule(
+    KeyPattern match,
+    Optional<Schema> schema,
+    Optional<Program> check,
+    Optional<Program> run,
+    Duration quiet,
+    Duration spread,
+    boolean logOutput,
+    Optional<Boolean> rolling) {
+  /** The default timeout of a program. */
+  public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+
+  /**
+   * The default of {@code quiet}, as long as files with a reload wait. A node that was away gets
+   * several keys a second, and must not restart an application for each of them.
+   */
+  public static final Duration DEFAULT_QUIET = Duration.ofMillis(500);
+
+  /**
+   * Checks that the rule does something.
+   *
+   * @throws IllegalArgumentException if not; the message explains how to fix it, in one line
+   */
+  public Rule {
+    if (schema.isEmpty() && check.isEmpty() && run.isEmpty() && rolling.isEmpty()) {
+      throw new IllegalArgumentException(
+          "the rule for " + match + " is empty; add a schema, a check, a run or rolling");
+    }
+  }
+
+  /** Creates a rule with {@link #DEFAULT_QUIET} and without output in the log. */
+  public static Rule of(
+      KeyPattern match, Optional<Schema> schema, Optional<Program> check, Optional<Program> run) {
+    return new Rule(
+        match, schema, check, run, DEFAULT_QUIET, Duration.ZERO, false, Optional.empty());
+  }
+
+  /** Creates the rule that changes of all keys must go from node to node. */
+  public static Rule ofRolling() {
+    Optional<Program> none = Optional.empty();
+    return new Rule(
+        new KeyPattern("*", "*"),
+        Optional.empty(),
+        none,
+        none,
+        DEFAULT_QUIET,
+        Duration.ZERO,
+        false,
+        Optional.of(true));
+  }
+
+  /** Returns the pattern, which is the name of the rule in the log. */
+  @Override
+  public String toString() {
+    return match.toString();
+  }
+}

@@ -1,0 +1,150 @@
+package io.github.serfhandler.config.validation;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonBool;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonText;
+import io.github.serfhandler.json.JsonValue;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A JSON Schema from a file, of draft 2020-12 unless its {@code $schema} names an older one.
+ * Thread-safe.
+ *
+ * <p>The library that validates is loaded for the first content: most processes that Serf starts
+ * never need it. A {@code $ref} must point into the file; nothing is fetched. {@code format} is not
+ * checked.
+ */
+public final class Schema {
+  /** The maximum size of a file, in bytes. */
+  public static final int MAX_BYTES = 256 * 1024;
+
+  private static final String OFFICIAL = "https://json-schema.org/draft/";
+
+  private final Path file;
+  private final JsonValue value;
+
+  /** Why there is no schema in the file; null if there is one. */
+  private final @Nullable SchemaException problem;
+
+  private @Nullable SchemaValidator validator;
+
+  private Schema(Path file, JsonValue value, @Nullable SchemaException problem) {
+    this.file = file;
+    this.value = value;
+    this.problem = problem;
+  }
+
+  /** Returns a schema that accepts nothing, in place of one that cannot be read. */
+  public static Schema unusable(Path file, String problem) {
+    return new Schema(file, JsonObject.EMPTY, new SchemaException(file, problem, null));
+  }
+
+  /**
+   * Reads the text of a schema.
+   *
+   * @param file the file of the text, for messages
+   * @throws SchemaException if the text is not JSON, or refers to other files
+   */
+  public static Schema parse(Path file, String text) {
+    JsonValue value;
+    try {
+      value = JsonValue.parseWritten(text);
+    } catch (JsonException e) {
+      throw new SchemaException(file, "not JSON: " + e.getMessage() + "; fix it there", e);
+    }
+    if (!(value instanceof JsonObject) && !(value instanceof JsonBool)) {
+      String problem =
+          value.kind() + " instead of an object; write for example {\"type\":\"object\"}";
+      throw new SchemaException(file, problem, null);
+    }
+    if (!text.contains("\"$id\"")) {
+      rejectReferences(file, value); // With an $id, the target may be another part of the file.
+    }
+    return new Schema(file, value, /* problem= */ null);
+  }
+
+  // Without lambdas: the first one costs milliseconds in a process that Serf starts for an event.
+  private static void rejectReferences(Path file, JsonValue value) {
+    if (value instanceof JsonArray array) {
+      for (JsonValue element : array) {
+        rejectReferences(file, element);
+      }
+    } else if (value instanceof JsonObject object) {
+      for (Map.Entry<String, JsonValue> member : object.members().entrySet()) {
+        String keyword = member.getKey();
+        if (!(member.getValue() instanceof JsonText text)) {
+          if (!keyword.equals("const") && !keyword.equals("enum")) {
+            rejectReferences(file, member.getValue());
+          }
+        } else if ((keyword.equals("$ref") || keyword.equals("$dynamicRef"))
+            && !text.asText().startsWith("#")
+            && !text.asText().startsWith(OFFICIAL)) {
+          throw new SchemaException(
+              file,
+              keyword
+                  + " names "
+                  + SafeText.quote(text.asText())
+                  + ", which is not in this file and is never fetched; copy it into $defs and write"
+                  + " #/$defs/NAME",
+              null);
+        }
+      }
+    }
+  }
+
+  /** Returns why {@link #unusable} was called; empty if it was not. */
+  public Optional<String> problem() {
+    return problem == null ? Optional.empty() : Optional.of(String.valueOf(problem.getMessage()));
+  }
+
+  /** Returns the file. */
+  public Path file() {
+    return file;
+  }
+
+  /**
+   * Loads the library and compiles the schema; otherwise the first content does.
+   *
+   * @throws SchemaException if this is not a schema
+   */
+  public void prepare() {
+    SchemaValidator unused = validator();
+  }
+
+  /**
+   * Returns why a content is invalid, in one line of at most 200 characters: up to three places,
+   * and what the schema wants there, {@code /port must be a number, not a text; / needs host}. It
+   * contains no values. Empty if the content is valid.
+   *
+   * @param forAuthor whether names of the content are shown that the schema does not have
+   * @throws SchemaException if this is not a schema
+   * @throws InterruptedException if the thread was interrupted
+   */
+  public Optional<String> violation(JsonObject content, boolean forAuthor)
+      throws InterruptedException {
+    return validator().violation(content, forAuthor);
+  }
+
+  private synchronized SchemaValidator validator() {
+    if (problem != null) {
+      throw new SchemaException(problem);
+    }
+    SchemaValidator compiled = validator;
+    if (compiled == null) {
+      compiled = SchemaValidator.compile(file, value);
+      validator = compiled;
+    }
+    return compiled;
+  }
+
+  @Override
+  public String toString() {
+    return file.toString();
+  }
+}

@@ -1,0 +1,229 @@
+package io.github.serfhandler.config.validation;
+
+import dev.harrel.jsonschema.Error;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonText;
+import io.github.serfhandler.json.JsonValue;
+import java.net.URI;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes in one line what is wrong with a content, and what its schema wants there: {@code /rate
+ * must be a number, not a string}. Immutable.
+ */
+final class SchemaErrors {
+  private static final int MAX_PLACES = 3;
+  private static final int MAX_LENGTH = 200;
+  private static final int MAX_WANTED = 80;
+
+  /** Keywords whose errors only repeat that something below them is wrong. */
+  private static final Set<String> SUMMARIES =
+      Set.of(
+          "allOf",
+          "anyOf",
+          "oneOf",
+          "if",
+          "then",
+          "else",
+          "$ref",
+          "$dynamicRef",
+          "properties",
+          "items",
+          "prefixItems",
+          "patternProperties",
+          "dependentSchemas",
+          "propertyNames");
+
+  /** The types of JSON Schema in the words of {@link JsonValue#kind}. */
+  private static final Map<String, String> TYPES =
+      Map.of(
+          "string", "a text",
+          "number", "a number",
+          "integer", "a whole number",
+          "boolean", "true or false",
+          "array", "an array",
+          "object", "an object");
+
+  /** The schema that the contents must match; null if the content is itself a schema. */
+  private final @Nullable JsonValue schema;
+
+  /** The names that are shown; null for all. */
+  private final @Nullable Set<String> names;
+
+  /** What the library calls the schema. */
+  private final String uri;
+
+  private SchemaErrors(@Nullable JsonValue schema, @Nullable Set<String> names, String uri) {
+    this.schema = schema;
+    this.names = names;
+    this.uri = uri;
+  }
+
+  /** Describes what is wrong with a schema. */
+  static SchemaErrors ofSchemas() {
+    return new SchemaErrors(null, null, "");
+  }
+
+  /** Shows only the names and texts of a schema. Others in a content may be secret. */
+  static SchemaErrors naming(JsonValue schema, URI uri) {
+    Set<String> names = new HashSet<>();
+    collectNames(schema, names);
+    return new SchemaErrors(schema, names, uri.toString());
+  }
+
+  /** Shows all names, for the author of a content. */
+  SchemaErrors forAuthor() {
+    return new SchemaErrors(schema, null, uri);
+  }
+
+  private static void collectNames(JsonValue schema, Set<String> names) {
+    if (schema instanceof JsonArray array) {
+      array.forEach(element -> collectNames(element, names));
+    } else if (schema instanceof JsonObject object) {
+      names.addAll(object.members().keySet());
+      object.members().values().forEach(value -> collectNames(value, names));
+    } else if (schema instanceof JsonText text) {
+      names.add(text.asText());
+    }
+  }
+
+  /** Returns the names of missing members, which the schema has; empty for all other keywords. */
+  static String missingNames(String key, Object... arguments) {
+    boolean required = key.startsWith("required") || key.startsWith("dependentRequired");
+    return required && arguments.length > 0 && arguments[0] instanceof Collection<?> missing
+        ? String.join(", ", missing.stream().map(String::valueOf).sorted().toList())
+        : "";
+  }
+
+  /** Describes errors in one line. */
+  String line(List<Error> errors, JsonValue content) {
+    Set<String> places = new LinkedHashSet<>();
+    for (Error error : errors) {
+      if (!SUMMARIES.contains(keyword(error))) {
+        places.add(describe(error, content));
+      }
+    }
+    if (places.isEmpty()) {
+      places.add(describe(errors.get(0), content));
+    }
+    String line = String.join("; ", places.stream().limit(MAX_PLACES).toList());
+    if (places.size() > MAX_PLACES) {
+      line += " and " + (places.size() - MAX_PLACES) + " more";
+    }
+    return shortened(line, MAX_LENGTH);
+  }
+
+  private static String shortened(String text, int length) {
+    return text.length() <= length ? text : text.substring(0, length - 3) + "...";
+  }
+
+  private String describe(Error error, JsonValue content) {
+    String pointer = error.getInstanceLocation();
+    String keyword = keyword(error);
+    @Nullable JsonValue limit = child(part(error, ""), keyword);
+    String wanted =
+        limit == null ? "" : shortened(SafeText.replace(limit.compact(), '?'), MAX_WANTED);
+    String says = "does not fit " + keyword + (wanted.isEmpty() ? "" : ": " + wanted);
+    @Nullable JsonValue wrong = schema == null ? at(content, pointer) : null;
+    if (wrong != null) {
+      says = "cannot be " + shortened(SafeText.replace(wrong.compact(), '?'), MAX_WANTED);
+    } else if (error.getEvaluationPath().contains("/propertyNames/")) {
+      says = "has a member whose name " + says;
+    } else if (keyword.isEmpty()) {
+      says = "is not allowed" + allowed(error);
+    } else if (keyword.equals("required") || keyword.equals("dependentRequired")) {
+      says = "needs " + SafeText.replace(String.valueOf(error.getError()), '?');
+    } else if (limit != null) {
+      says =
+          switch (keyword) {
+            case "type" -> "must be " + types(limit) + ", not " + kind(at(content, pointer));
+            case "const" -> "must be " + wanted;
+            case "enum" -> "must be one of " + wanted;
+            case "minimum" -> "must be at least " + wanted;
+            case "maximum" -> "must be at most " + wanted;
+            default -> says;
+          };
+    }
+    return place(pointer, content) + " " + says;
+  }
+
+  private static String types(JsonValue type) {
+    List<JsonValue> all = type instanceof JsonArray many ? many.elements() : List.of(type);
+    return String.join(
+        " or ", all.stream().map(one -> TYPES.getOrDefault(one.asText(), one.asText())).toList());
+  }
+
+  private static String kind(@Nullable JsonValue value) {
+    return value == null ? "that" : value.kind();
+  }
+
+  /** The schema {@code false} has no keyword. */
+  private static String keyword(Error error) {
+    @Nullable String keyword = error.getKeyword();
+    return keyword == null ? "" : keyword;
+  }
+
+  /** Returns the members that the schema knows in the place of one that is not allowed. */
+  private String allowed(Error error) {
+    return child(part(error, "/additionalProperties"), "properties") instanceof JsonObject known
+        ? "; the schema knows "
+            + shortened(
+                SafeText.replace(String.join(", ", known.members().keySet()), '?'), MAX_WANTED)
+        : "";
+  }
+
+  /**
+   * Returns the violated part of the schema, or what is around it.
+   *
+   * @param end what follows the part at the end of its pointer
+   * @return null if there is none, or it has an address of its own
+   */
+  private @Nullable JsonValue part(Error error, String end) {
+    String location = error.getSchemaLocation();
+    return schema != null && location.startsWith(uri + "#") && location.endsWith(end)
+        ? at(schema, location.substring(uri.length() + 1, location.length() - end.length()))
+        : null;
+  }
+
+  /** Returns the value at a JSON pointer; null if there is none. */
+  private static @Nullable JsonValue at(@Nullable JsonValue root, String pointer) {
+    @Nullable JsonValue at = root;
+    String[] tokens = pointer.split("/", -1);
+    for (int i = 1; i < tokens.length && at != null; i++) {
+      at = child(at, token(tokens[i]));
+    }
+    return at;
+  }
+
+  private static @Nullable JsonValue child(@Nullable JsonValue parent, String token) {
+    return parent instanceof JsonArray array
+        ? array.elements().get(Integer.parseInt(token))
+        : parent instanceof JsonObject object ? object.member(token).orElse(null) : null;
+  }
+
+  private static String token(String escaped) {
+    return escaped.replace("~1", "/").replace("~0", "~");
+  }
+
+  /** Returns a JSON pointer with {@code *} for names that are not shown. */
+  String place(String pointer, JsonValue content) {
+    StringBuilder out = new StringBuilder();
+    @Nullable JsonValue at = content;
+    String[] tokens = pointer.split("/", -1);
+    for (int i = 1; i < tokens.length; i++) {
+      String token = token(tokens[i]);
+      boolean shown = at instanceof JsonArray || names == null || names.contains(token);
+      out.append('/').append(shown ? SafeText.replace(token, '?') : "*");
+      at = child(at, token);
+    }
+    return out.length() == 0 ? "/" : out.toString();
+  }
+}

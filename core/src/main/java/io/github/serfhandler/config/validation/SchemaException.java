@@ -1,0 +1,21 @@
+package io.github.serfhandler.config.validation;
+
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A file is not a usable JSON Schema. The message names the file, the problem and how to fix it, in
+ * one line.
+ */
+public final class SchemaException extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  SchemaException(Path file, String problem, @Nullable Throwable cause) {
+    super("schema " + file + ": " + problem, cause);
+  }
+
+  /** Creates one that says the same as an earlier one. */
+  SchemaException(SchemaException earlier) {
+    super(earlier.getMessage(), earlier);
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * Validates configuration by a JSON Schema or a program before it is stored, and runs commands
+ * after it has changed.
+ */
+@NullMarked
+package io.github.serfhandler.config.validation;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Readers for the files of discovery in the formats of older releases. */
+@NullMarked
+package io.github.serfhandler.discovery.legacy;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Answers DNS questions about the services and nodes of a snapshot. The only package that uses the
- * dnsjava library, which is loaded when the server starts.
- */
-@NullMarked
-package io.github.serfhandler.dns;
-
-import org.jspecify.annotations.NullMarked;

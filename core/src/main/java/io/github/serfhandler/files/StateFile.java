@@ -1,0 +1,172 @@
+package io.github.serfhandler.files;
+
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.Incident;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A file with the state of serf-handler in its {@link #FOLDER}, written when its text changes. No
+ * other process may change it. Errors are only logged, except by {@link #keep}. Not thread-safe.
+ */
+public final class StateFile {
+  /** The folder for files of serf-handler itself, in the configuration directory. */
+  public static final String FOLDER = ".serf-handler";
+
+  private static final int MAX_BYTES = 64 * 1024 * 1024;
+
+  private final FileStore store;
+  private final Path file;
+  private final FileAccess access;
+  private final Logger log;
+
+  /** The text that the file should have. */
+  private volatile String latest = "";
+
+  /** The text that was written last. */
+  private String last = "";
+
+  /** Whether the last text survives a crash of the machine. */
+  private boolean isSynced = true;
+
+  private boolean isFailing;
+  private @Nullable JsonObject lastStatus;
+
+  /** Creates it without reading or writing the file. */
+  public StateFile(FileStore store, Path confDir, String name, Logger log) {
+    this(store, confDir, name, FileAccess.AS_IT_IS, log);
+  }
+
+  /** The same for a file with this mode and owner. */
+  public StateFile(FileStore store, Path confDir, String name, FileAccess access, Logger log) {
+    this.store = store;
+    this.file = confDir.resolve(FOLDER).resolve(name);
+    this.access = access;
+    this.log = log;
+  }
+
+  /**
+   * Reads the file. One that is damaged is ignored, with a warning.
+   *
+   * @param missing the result if there is no file
+   * @param parser may throw a {@link JsonException}, {@link IllegalArgumentException} or {@link
+   *     DateTimeException}
+   */
+  public <T> T read(T missing, Function<JsonValue, T> parser) {
+    try {
+      Optional<byte[]> bytes = store.read(file, MAX_BYTES);
+      return bytes.isPresent() ? parser.apply(JsonValue.parse(bytes.get())) : missing;
+    } catch (StoreException | JsonException | IllegalArgumentException | DateTimeException e) {
+      String summary = "ignoring the saved state in " + file;
+      log.log(Level.WARNING, Incident.fallback(summary, summary + ": " + e.getMessage()));
+      return missing;
+    }
+  }
+
+  /** Writes a status, to which it adds the id of this process. Does not wait for the disk. */
+  public void writeStatus(JsonObject.Builder status) {
+    JsonObject now = status.build();
+    if (Objects.equals(now, lastStatus) && !isFailing && file.toFile().exists()) {
+      return; // An idle agent comes here every second.
+    }
+    lastStatus = now;
+    writeUnsynced(status.put("pid", ProcessHandle.current().pid()).build().indented() + "\n");
+  }
+
+  /**
+   * Writes the text without waiting for the disk. A crash of the machine can lose it, and the one
+   * before, until the next {@link #retry}.
+   */
+  public void writeUnsynced(String text) {
+    latest = text;
+    tryToWrite(/* synced= */ false);
+  }
+
+  /** Writes the text, if it is a new one or the file is missing. */
+  public void write(String text) {
+    latest = text;
+    retry();
+  }
+
+  /**
+   * The same for a text that somebody is told to be kept.
+   *
+   * @throws StoreException if it cannot be written; then the file should have the text before
+   */
+  public void keep(String text) {
+    String before = latest;
+    latest = text;
+    try {
+      writeLatest(/* synced= */ true);
+    } catch (StoreException e) {
+      latest = before;
+      throw e;
+    }
+  }
+
+  /** Writes the last text again, if that has failed, or somebody has removed the file. */
+  public void retry() {
+    tryToWrite(/* synced= */ true);
+  }
+
+  private void tryToWrite(boolean synced) {
+    try {
+      writeLatest(synced);
+    } catch (StoreException e) {
+      log.log(isFailing ? Level.DEBUG : Level.WARNING, String.valueOf(e.getMessage()));
+      isFailing = true;
+    }
+  }
+
+  private void writeLatest(boolean synced) {
+    if (latest.equals(last) && (latest.isEmpty() || file.toFile().exists())) {
+      if (synced && !isSynced) {
+        store.sync(file);
+        isSynced = true;
+      }
+      return;
+    }
+    byte[] bytes = latest.getBytes(StandardCharsets.UTF_8);
+    WriteResult unused =
+        synced
+            ? store.write(file, ByteBuffer.wrap(bytes), access)
+            : store.writeUnsynced(file, bytes, access);
+    last = latest;
+    isSynced = synced;
+    isFailing = false;
+  }
+
+  /** Returns the text that the file should have; empty before the first. Any thread may ask. */
+  public String latest() {
+    return latest;
+  }
+
+  /** Deletes the file, if it exists. */
+  public void remove() {
+    try {
+      Files.deleteIfExists(file);
+      latest = "";
+      last = "";
+    } catch (IOException e) {
+      log.log(Level.DEBUG, "cannot delete " + file + ": " + e);
+    }
+  }
+
+  /** Returns the path of the file. */
+  @Override
+  public String toString() {
+    return file.toString();
+  }
+}

@@ -1,0 +1,203 @@
+package io.github.serfhandler.files.managed;
+
+import io.github.serfhandler.files.Unreached;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * The state of the files that share a reload, and of the rules whose command that is. Immutable.
+ *
+ * @param name the names of the files, or what the rules follow
+ * @param files the state of each file
+ * @param reloadPending whether the readers still have to reload
+ * @param lastReload how the last reload ended; empty before the first
+ * @param problem why the reload or the update of a running program fails; otherwise empty
+ * @param cause the same in one line
+ * @param unreached what the programs that read the files do not reach
+ * @param isHanging whether the disk or network share of a file does not answer
+ */
+public record GroupStatus(
+    String name,
+    List<FileStatus> files,
+    boolean reloadPending,
+    String lastReload,
+    String problem,
+    String cause,
+    List<Unreached> unreached,
+    boolean isHanging,
+    Counters counters) {
+
+  /** Copies the lists. */
+  public GroupStatus {
+    files = List.copyOf(files);
+    unreached = List.copyOf(unreached);
+  }
+
+  /** Whether a file shows what it should. */
+  public enum State {
+    /** It does. */
+    CURRENT,
+    /** The change waits for more changes, or nothing is known about the cluster yet. */
+    WAITING,
+    /** The check rejected the new file; the old one stays. */
+    REJECTED,
+    /** The file could not be rendered or written; the old one stays. */
+    FAILED
+  }
+
+  /** What was found at the socket of the program that is updated with a file. */
+  public enum Contact {
+    /** It runs, or nothing is known. */
+    POSSIBLE,
+    /** It has ended. */
+    STOPPED,
+    /** It has not started, or runs without this socket. */
+    NO_SOCKET
+  }
+
+  /**
+   * The state of a file. Immutable.
+   *
+   * @param reason why the file was rejected or failed, with what its check printed; otherwise empty
+   * @param cause the same in one line
+   * @param isDisputed whether another program writes the file, too
+   * @param contact whether the program that is updated with it runs
+   */
+  public record FileStatus(
+      Path path, State state, String reason, String cause, boolean isDisputed, Contact contact) {
+
+    private boolean isStopped() {
+      return contact == Contact.STOPPED;
+    }
+
+    /** Returns the name without its directory. */
+    public String name() {
+      return String.valueOf(path.getFileName());
+    }
+
+    private List<Problem> problems() {
+      List<Problem> found = new ArrayList<>(0);
+      if (state == State.REJECTED) {
+        found.add(
+            Problem.critical(Kind.FILE, name() + " is out of date")
+                .because(cause)
+                .fix("see what would change: serf-handler render --dry-run"));
+      } else if (state == State.FAILED) {
+        found.add(Problem.critical(Kind.FILE, name() + " is out of date").because(cause));
+      } else if (!reason.isEmpty()) {
+        found.add(Problem.warning(Kind.FILE, name() + " waits for configuration").because(cause));
+      }
+      if (isStopped()) { // No other program is updated while it runs.
+        found.add(
+            Problem.critical(Kind.FILE, "HAProxy does not run")
+                .because(
+                    "its socket refuses connections, so nothing serves the clients of " + name())
+                .fix("start it; if that fails, its log says why: systemctl start haproxy"));
+      }
+      if (isDisputed) {
+        found.add(
+            Problem.warning(Kind.FILE, "another program writes " + name() + ", too")
+                .because(path + " was changed again and again")
+                .fix("let only one program write it"));
+      }
+      return found.stream().map(problem -> problem.naming(name())).toList();
+    }
+
+    private JsonObject json() {
+      return JsonObject.builder()
+          .put("path", path.toAbsolutePath().toString())
+          .put("state", state.name().toLowerCase(Locale.ROOT))
+          .put("reason", reason)
+          .put("cause", cause)
+          .build();
+    }
+  }
+
+  /**
+   * Numbers since the start. Immutable.
+   *
+   * @param updates replaced files
+   * @param checksFailed rejected files, counting each attempt
+   * @param reloads successful reloads
+   * @param reloadsFailed failed reloads
+   * @param liveUpdates changes of running programs
+   */
+  public record Counters(
+      long updates, long checksFailed, long reloads, long reloadsFailed, long liveUpdates) {}
+
+  /** Returns the same for a group whose disk does not answer. */
+  GroupStatus hanging() {
+    return new GroupStatus(
+        name,
+        files,
+        reloadPending,
+        lastReload,
+        problem,
+        cause,
+        unreached,
+        /* isHanging= */ true,
+        counters);
+  }
+
+  /** Returns what is wrong. */
+  List<Problem> problems() {
+    List<Problem> found = new ArrayList<>(0);
+    files.forEach(file -> found.addAll(file.problems()));
+    if (isHanging) {
+      found.add(
+          Problem.critical(Kind.FILE, name + " cannot be written")
+              .because("its disk or network share does not answer")
+              .fix("check the mount"));
+    }
+    // A program that does not run needs no reload: it reads its file when it starts.
+    boolean isStopped = !files.isEmpty() && files.stream().allMatch(FileStatus::isStopped);
+    if (!cause.isEmpty() && files.stream().anyMatch(file -> file.contact == Contact.NO_SOCKET)) {
+      found.add(
+          Problem.critical(Kind.FILE, "HAProxy does not run, or not with " + name)
+              .because(cause)
+              .fix(
+                  "start it; if that fails, its log says why: systemctl reload-or-restart haproxy"));
+    } else if (!cause.isEmpty() && !isStopped) {
+      found.add(
+          files.isEmpty()
+              ? Problem.critical(Kind.HANDLER, name + " fails")
+                  .because(cause.replace(name + " failed: ", ""))
+              : Problem.critical(Kind.FILE, "the program that reads " + name + " is out of date")
+                  .because(cause)
+                  .fix("see the log of that program; the reload is tried again"));
+    }
+    unreached.stream().flatMap(Unreached::rejection).forEach(found::add);
+    return found;
+  }
+
+  /** Returns the content of the status file for all groups. */
+  static JsonObject.Builder json(List<GroupStatus> groups) {
+    List<JsonValue> all = new ArrayList<>();
+    for (GroupStatus group : groups) {
+      List<JsonValue> files = new ArrayList<>();
+      group.files.forEach(file -> files.add(file.json()));
+      all.add(
+          JsonObject.builder()
+              .put("files", JsonArray.of(files))
+              .put("reloadPending", group.reloadPending)
+              .put("reloadOwed", group.reloadPending) // The name in the first format.
+              .put("lastReload", group.lastReload)
+              .put("problem", group.problem)
+              .put("cause", group.cause)
+              .put("updates", group.counters.updates)
+              .put("checksFailed", group.counters.checksFailed)
+              .put("reloads", group.counters.reloads)
+              .put("reloadsFailed", group.counters.reloadsFailed)
+              .put("liveUpdates", group.counters.liveUpdates)
+              .build());
+    }
+    return JsonObject.builder().put("groups", JsonArray.of(all));
+  }
+}

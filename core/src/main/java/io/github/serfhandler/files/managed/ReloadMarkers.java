@@ -1,0 +1,93 @@
+package io.github.serfhandler.files.managed;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.files.FileAccess;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.files.WriteResult;
+import io.github.serfhandler.util.Sha256;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.HexFormat;
+import java.util.List;
+
+/**
+ * The empty files that tell the next process of a pending reload, one for each replaced file of a
+ * group. Confined to the thread of the group, except {@link #exist}.
+ */
+final class ReloadMarkers {
+  private static final String PREFIX = "reload-files-";
+  private static final int FIRST_HASH_BYTES = 8;
+
+  private final FileGroup.Context context;
+  private final List<Path> markers;
+  private volatile boolean exist;
+
+  /** Finds those that an earlier process has left. */
+  ReloadMarkers(List<FileSpec> specs, FileGroup.Context context) {
+    this.context = context;
+    this.markers = specs.stream().map(this::marker).toList();
+    for (FileSpec spec : specs) {
+      spec.reload().ifPresent(reload -> convert(reload, marker(spec)));
+    }
+    this.exist = markers.stream().anyMatch(file -> Files.exists(file, LinkOption.NOFOLLOW_LINKS));
+  }
+
+  /** The name depends neither on the command nor on the other files, which a user may correct. */
+  private Path marker(FileSpec spec) {
+    int hash = spec.path().toAbsolutePath().normalize().toString().hashCode();
+    return context.ownFolder().resolve(PREFIX + Integer.toHexString(hash));
+  }
+
+  /** Commit 67d2ff01 had one marker for each command, with a hash of its arguments in the name. */
+  private void convert(Program reload, Path marker) {
+    byte[] arguments = (String.join("\0", reload.argv()) + "\0").getBytes(UTF_8);
+    String hash = HexFormat.of().formatHex(Sha256.of(arguments), 0, FIRST_HASH_BYTES);
+    try {
+      Files.move(marker.resolveSibling(PREFIX + hash), marker, StandardCopyOption.REPLACE_EXISTING);
+    } catch (IOException e) {
+      // There is none.
+    }
+  }
+
+  /** Adds that of a file, unsynced: after a crash of the machine, the program reads it anyway. */
+  void add(FileSpec spec) {
+    exist = true;
+    try {
+      WriteResult unused =
+          context.store().writeUnsynced(marker(spec), new byte[0], FileAccess.AS_IT_IS);
+    } catch (StoreException e) {
+      warn("cannot record that a reload is pending; a crash would lose it: " + e.getMessage());
+    }
+  }
+
+  /** Removes all. */
+  void clear() {
+    if (!exist) {
+      return;
+    }
+    exist = false;
+    for (Path marker : markers) {
+      try {
+        boolean unused = Files.deleteIfExists(marker);
+      } catch (IOException e) {
+        warn("cannot remove " + marker + ", so each start reloads: " + e);
+      }
+    }
+  }
+
+  /** Returns whether the next process must reload if this one ends now. Any thread may ask. */
+  boolean exist() {
+    return exist;
+  }
+
+  private void warn(String text) {
+    context.log().accept(Level.WARNING, text);
+  }
+}

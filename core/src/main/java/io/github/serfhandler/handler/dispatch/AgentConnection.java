@@ -1,0 +1,408 @@
+package io.github.serfhandler.handler.dispatch;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.client.EventFilter;
+import io.github.serfhandler.client.EventStream;
+import io.github.serfhandler.client.MemberEvent;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryEvent;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfClosedException;
+import io.github.serfhandler.client.SerfCommandException;
+import io.github.serfhandler.client.SerfEvent;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.client.SerfInterruptedException;
+import io.github.serfhandler.client.StreamGap;
+import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.handler.Messages;
+import io.github.serfhandler.service.replication.DirectMessages;
+import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client of the Serf agent with its one stream of events. Thread-safe.
+ *
+ * <p>The stream stays open while handlers are replaced: an agent can crash when a stream's client
+ * disconnects (see {@link EventStream}). Events that arrive meanwhile are kept for the next
+ * handlers, and those that were handled are remembered.
+ */
+public final class AgentConnection implements AutoCloseable {
+  private static final EventFilter FILTER =
+      EventFilter.parse(
+          "user,query,member-join,member-leave,member-failed,member-update,member-reap");
+  private static final Duration CLOCK_CHECK_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(1);
+
+  /** Discovery pauses at most 2 s in a cluster that changes all the time. */
+  private static final Duration TAGS_TIMEOUT = Duration.ofSeconds(3);
+
+  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /** How many events wait for handlers; more wait in the stream. */
+  private static final int MAX_KEPT = 512;
+
+  private final SerfClient client;
+  private final Logger log;
+  private final EventCounters counters = new EventCounters();
+  private final EventDeduplicator deduplicator;
+
+  private volatile Runnable memberAction = () -> {};
+  private volatile Consumer<UserEvent> observer = event -> {};
+  private volatile Runnable opened = () -> {};
+  private volatile Consumer<byte[]> messages = payload -> {};
+
+  @GuardedBy("this")
+  private @Nullable EventStream stream;
+
+  /** Ends the last stream. */
+  @GuardedBy("this")
+  private @Nullable Thread streamEnd;
+
+  @GuardedBy("this")
+  private boolean closed;
+
+  /** Events that wait for handlers, without duplicates. The next handlers get what is left. */
+  private final Queue<SerfEvent> kept = new ArrayBlockingQueue<>(MAX_KEPT);
+
+  /** Takes over the client, which is closed with this. */
+  public AgentConnection(SerfClient client, Logger log) {
+    this.client = client;
+    this.log = log;
+    this.deduplicator = new EventDeduplicator(client::stats, System::nanoTime, counters, log);
+  }
+
+  /** Returns the client, for commands. */
+  public SerfClient client() {
+    return client;
+  }
+
+  /**
+   * Sets what runs after each member event, on the thread of the events. Serf delays these events
+   * by a second or more, and handlers get the changes of the members from discovery.
+   */
+  public void onMemberEvent(Runnable action) {
+    memberAction = action;
+  }
+
+  /**
+   * Sets who gets each user event before the handlers, also those of the configuration. It must not
+   * wait.
+   */
+  public void onUserEvent(Consumer<UserEvent> action) {
+    observer = action;
+  }
+
+  /**
+   * Sets who gets the payload of each {@link DirectMessages#NAME} at once, before all other events
+   * that wait. Neither action may wait.
+   *
+   * @param connected runs when events begin to arrive, also after an interruption
+   */
+  public void onDirectMessage(Runnable connected, Consumer<byte[]> action) {
+    messages = action;
+    opened = connected;
+  }
+
+  /** Returns the counters of all handlers that used this connection. */
+  EventCounters counters() {
+    return counters;
+  }
+
+  /** Returns the stream; opens one if there is none. Called by one thread at a time. */
+  private EventStream stream() {
+    synchronized (this) {
+      if (stream != null) {
+        return stream;
+      } else if (closed) {
+        throw new SerfClosedException("the connection to the agent is closed", true, null);
+      }
+    }
+    EventStream next = client.stream(FILTER);
+    synchronized (this) {
+      stream = next;
+    }
+    deduplicator.opened();
+    log.log(Level.DEBUG, "listening to user events and queries");
+    return next;
+  }
+
+  /** Gives up a stream that has ended by itself. */
+  private void drop() {
+    EventStream ended;
+    synchronized (this) {
+      ended = stream;
+      stream = null;
+    }
+    if (ended != null) {
+      ended.close();
+    }
+  }
+
+  /**
+   * Begins to close the stream, if there is one, and returns whether that is done; does not wait.
+   * It takes seconds while the agent runs a script, see {@link EventStream#close}. The next reader
+   * opens another stream.
+   */
+  public synchronized boolean finish() {
+    EventStream open = stream;
+    if (open != null) {
+      stream = null;
+      Thread end = new Thread(open::close, "event-stream-end");
+      end.setDaemon(true);
+      end.start();
+      streamEnd = end;
+    }
+    return streamEnd == null || !streamEnd.isAlive();
+  }
+
+  /** Closes the stream, as {@link #finish} does, and the client. Idempotent. */
+  @Override
+  public void close() {
+    Thread end;
+    synchronized (this) {
+      closed = true; // The reader may still run, if the agent hangs.
+      boolean unused = finish();
+      end = streamEnd;
+    }
+    try {
+      if (end != null) {
+        end.join(); // The stream has a limit of its own.
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    client.close();
+  }
+
+  /**
+   * Takes events from the stream to the queues. One thread reads, so that nothing delays the
+   * messages of other nodes; another one waits until this node is ready for an event. If the agent
+   * rejects the stream, for example because it has a new auth key, another one is opened after a
+   * pause.
+   */
+  final class Reader {
+    private final AgentHandlers handlers;
+    private final Duration answerDelay;
+    private final WorkerThread reading = new WorkerThread();
+    private final WorkerThread delivering = new WorkerThread();
+    private volatile boolean keeping;
+    private String lastReason = "";
+
+    /** The stream whose events arrive here; null before the first. */
+    private @Nullable EventStream current;
+
+    /** Why there is no stream; empty if there is one. */
+    private volatile String problem = "";
+
+    Reader(AgentHandlers handlers, Duration answerDelay) {
+      this.handlers = handlers;
+      this.answerDelay = answerDelay;
+    }
+
+    /** Starts the threads; without effect after the first call. */
+    void start() {
+      reading.start("handler-events", () -> reading.interruptibly(this::read), log);
+      delivering.start("handler-delivery", () -> delivering.interruptibly(this::deliver), log);
+    }
+
+    /** Sets whether user events and queries are for the next handlers from now on. */
+    void keepForOthers(boolean keep) {
+      keeping = keep;
+      delivering.signal();
+    }
+
+    /** Returns why no events arrive; empty if they do. Any thread may ask. */
+    String problem() {
+      return problem;
+    }
+
+    /** Returns whether no event is kept. */
+    boolean hasDeliveredAll() {
+      return kept.isEmpty();
+    }
+
+    /**
+     * Takes no more events; later ones wait in the stream.
+     *
+     * @return false if a thread still waits for an agent that hangs
+     */
+    boolean stop() throws InterruptedException {
+      reading.close();
+      delivering.close();
+      reading.join(STOP_TIMEOUT);
+      delivering.join(STOP_TIMEOUT);
+      return !reading.isAlive() && !delivering.isAlive();
+    }
+
+    /** Takes the next event, and returns the nanoseconds until the next call. */
+    private long read() {
+      try {
+        EventStream open = stream();
+        problem = "";
+        if (open != current) {
+          current = open;
+          opened.run();
+        }
+        if (kept.size() == MAX_KEPT) {
+          return RETRY_NANOS;
+        }
+        Optional<SerfEvent> event = open.poll(CLOCK_CHECK_INTERVAL);
+        if (event.isPresent()) {
+          take(event.get(), open);
+        } else {
+          boolean unused = deduplicator.checkClocks();
+        }
+        return 0;
+      } catch (SerfInterruptedException | SerfClosedException e) {
+        return WorkerThread.NEVER; // This program is stopping; the stream stays open.
+      } catch (SerfException e) {
+        drop();
+        String reason = String.valueOf(e.getMessage());
+        log.log(
+            reason.equals(lastReason) ? Level.DEBUG : Level.WARNING,
+            reason + " (no user events and queries meanwhile; trying again)");
+        lastReason = reason;
+        problem = reason;
+        return RETRY_NANOS;
+      }
+    }
+
+    private void take(SerfEvent event, EventStream open) {
+      if (event instanceof QueryEvent query && query.name().equals(DirectMessages.NAME)) {
+        messages.accept(query.payload().bytes());
+        return;
+      }
+      if (event instanceof StreamGap gap && gap.reason() == StreamGap.Reason.RECONNECTED) {
+        opened.run();
+      }
+      if (event instanceof MemberEvent) {
+        memberAction.run();
+      } else if (deduplicator.accept(event, handlers.isAlone())) {
+        if (event instanceof UserEvent user) {
+          observer.accept(user);
+        }
+        if (NodeQueries.contains(event)) {
+          handle(event, open);
+        } else {
+          kept.add(event);
+          delivering.signal();
+        }
+      }
+    }
+
+    /** Hands over the oldest event, and returns the nanoseconds until the next call. */
+    private long deliver() {
+      SerfEvent event = keeping ? null : kept.peek();
+      if (event == null) {
+        return WorkerThread.NEVER;
+      }
+      EventStream open;
+      synchronized (AgentConnection.this) {
+        open = stream;
+      }
+      if (open == null) {
+        return RETRY_NANOS; // Handlers may want to answer.
+      }
+      try {
+        if (!Messages.isInternal(event)) {
+          awaitOwnTags();
+        }
+        handle(event, open);
+      } finally {
+        kept.remove(); // Only now, see hasDeliveredAll().
+      }
+      return 0;
+    }
+
+    private void handle(SerfEvent event, EventStream open) {
+      try {
+        handlers.deliver(event, (query, answer, handler) -> answer(open, query, answer, handler));
+      } catch (RuntimeException e) {
+        log.log(Level.ERROR, "internal error; " + Messages.of(event) + " is lost", e);
+      }
+    }
+
+    /**
+     * Waits for the pass of discovery after a change of this node's tags: the event may be for the
+     * new role, and scripts look at the tags.
+     */
+    void awaitOwnTags() {
+      try {
+        Map<String, String> tags = client.stats().tags();
+        if (!handlers.awaitTags(tags, Duration.ZERO)) {
+          memberAction.run();
+          boolean unused = handlers.awaitTags(tags, TAGS_TIMEOUT);
+        }
+      } catch (SerfException e) {
+        log.log(Level.DEBUG, "cannot read the tags of this node: " + e.getMessage());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+
+    /** Answers a query on the stream that delivered it. */
+    private void answer(EventStream open, QueryEvent query, Payload answer, String handler) {
+      String what = "the answer of " + handler + " to the " + Messages.of(query);
+      try {
+        TimeUnit.MILLISECONDS.sleep(answerDelay.toMillis());
+        try {
+          open.respond(query, answer);
+        } catch (SerfCommandException | IllegalArgumentException e) {
+          // The client itself rejects an answer that is longer than any request.
+          if (e instanceof SerfCommandException command
+              && command.reason() != SerfCommandException.Reason.TOO_LARGE) {
+            throw e;
+          }
+          log.log(Level.WARNING, what + ": " + e.getMessage());
+          open.respond(query, Payload.ofText("error: " + Messages.tooLong(answer)));
+        }
+      } catch (SerfException e) {
+        // Serf rejects a second answer of this node, and another process had time for the first.
+        // Nodes ask each other again.
+        boolean isExpected = !answerDelay.isZero() || NodeQueries.contains(query);
+        log.log(
+            isExpected ? Level.DEBUG : Level.WARNING,
+            what + " did not reach the sender: " + e.getMessage());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /** Counts events since the start. Thread-safe. */
+  static final class EventCounters {
+    /** Received user events without duplicates. */
+    final AtomicLong userEvents = new AtomicLong();
+
+    /** Received queries without duplicates. */
+    final AtomicLong queries = new AtomicLong();
+
+    /** User events and queries that were received again and ignored. */
+    final AtomicLong duplicates = new AtomicLong();
+
+    /** Lost connections and overflows, where events are missing. */
+    final AtomicLong gaps = new AtomicLong();
+
+    /** Events lost by an overflow. */
+    final AtomicLong missed = new AtomicLong();
+
+    /** Events of a type unknown to this version. */
+    final AtomicLong unknown = new AtomicLong();
+
+    /** User events and queries that no handler of this node handles. */
+    final AtomicLong notHandled = new AtomicLong();
+
+    /** User events and queries that arrived when this node had no handler. */
+    final AtomicLong noHandler = new AtomicLong();
+  }
+}

@@ -1,0 +1,211 @@
+package io.github.serfhandler.handler.dispatch;
+
+import io.github.serfhandler.client.AgentStats;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryEvent;
+import io.github.serfhandler.client.SerfEvent;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.client.StreamGap;
+import io.github.serfhandler.client.UnknownEvent;
+import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.handler.Messages;
+import io.github.serfhandler.handler.dispatch.AgentConnection.EventCounters;
+import io.github.serfhandler.util.Incident;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Drops user events and queries that the Serf agent delivers a second time. Used by one thread at a
+ * time.
+ *
+ * <p>An agent never sends an event twice. After its restart it does not know what it has sent
+ * before, and the other nodes send it the recent user events again. So an event is a duplicate if
+ * it came over an earlier connection, with the same Lamport time, name and payload. Serf itself
+ * compares these three ({@code handleUserEvent} in {@code serf.go}, 0.9.4).
+ *
+ * <p>After a restart of all agents the Lamport clocks begin at 1 again, and the same time belongs
+ * to another event. After each reconnection the clocks of the agent are therefore compared with the
+ * newest events seen: an agent that has joined other nodes and is still behind belongs to a cluster
+ * that was restarted, and everything is forgotten. An agent that knows no other node can receive
+ * old events only during the first seconds, while they are still gossiped.
+ *
+ * <p>{@link NodeQueries} are never dropped. Responding twice is harmless, and after a restart they
+ * often repeat the time, name and payload of an earlier query.
+ */
+final class EventDeduplicator {
+  private static final int MAX_EVENTS = 4096;
+  private static final int MAX_BYTES = 1 << 20;
+  private static final Duration GOSSIP = Duration.ofSeconds(10);
+
+  private record EventKey(boolean query, long ltime, String name, Payload payload) {
+    int size() {
+      return name.length() + payload.size();
+    }
+  }
+
+  private final Supplier<AgentStats> agent;
+  private final LongSupplier nanoTime;
+  private final EventCounters counters;
+  private final Logger log;
+
+  /** The recent events with the number of their connection, oldest first. */
+  private final Map<EventKey, Integer> recent = new LinkedHashMap<>();
+
+  private int recentBytes;
+
+  private int connection;
+  private long newestEvent;
+  private long newestQuery;
+  private boolean clocksChecked = true;
+  private boolean shared;
+  private long connectedAt;
+
+  /**
+   * Creates one that has seen no event.
+   *
+   * @param agent asks the agent for its clocks; may throw a {@link SerfException}
+   * @param nanoTime a monotonic clock in nanoseconds
+   */
+  EventDeduplicator(
+      Supplier<AgentStats> agent, LongSupplier nanoTime, EventCounters counters, Logger log) {
+    this.agent = agent;
+    this.nanoTime = nanoTime;
+    this.counters = counters;
+    this.log = log;
+  }
+
+  /** Notes that a stream was opened. If it is not the first one, events may be missing. */
+  void opened() {
+    if (connection > 0) {
+      counters.gaps.incrementAndGet();
+      log.log(
+          Level.WARNING,
+          "the event stream was interrupted and is open again; handlers miss the user events and"
+              + " queries of that time");
+    }
+    connection++;
+    connectedAt = nanoTime.getAsLong();
+    clocksChecked = newestEvent == 0 && newestQuery == 0;
+    checkClocks();
+  }
+
+  /**
+   * Checks the next item of the stream.
+   *
+   * @param alone whether this node is the only known member
+   * @return whether it is a new user event or query, which handlers should get
+   */
+  boolean accept(SerfEvent event, boolean alone) {
+    if (event instanceof StreamGap gap) {
+      accept(gap);
+      return false;
+    }
+    EventKey key;
+    if (event instanceof UserEvent user) {
+      key = new EventKey(false, user.ltime(), user.name(), user.payload());
+    } else if (event instanceof QueryEvent query) {
+      key = new EventKey(true, query.ltime(), query.name(), query.payload());
+    } else {
+      if (event instanceof UnknownEvent) {
+        counters.unknown.incrementAndGet();
+        log.log(Level.DEBUG, "an event of an unknown type: " + event);
+      }
+      return false;
+    }
+    if (!NodeQueries.contains(event)
+        && cameBefore(key)
+        && !(checkClocks() && !isGossiped())
+        && cameBefore(key)) {
+      counters.duplicates.incrementAndGet();
+      log.log(Level.INFO, Messages.of(event) + " is a duplicate and is ignored");
+      return false;
+    }
+    remember(key);
+    shared |= !alone;
+    if (key.query()) {
+      newestQuery = later(newestQuery, key.ltime());
+      counters.queries.incrementAndGet();
+    } else {
+      newestEvent = later(newestEvent, key.ltime());
+      counters.userEvents.incrementAndGet();
+    }
+    return true;
+  }
+
+  private void accept(StreamGap gap) {
+    if (gap.reason() == StreamGap.Reason.RECONNECTED) {
+      opened();
+      return;
+    }
+    counters.gaps.incrementAndGet();
+    counters.missed.addAndGet(gap.lost());
+    String summary = "user events and queries arrived too fast and are lost";
+    log.log(Level.WARNING, Incident.loss(summary, gap.lost() + " " + summary));
+  }
+
+  /** Whether other nodes may still be gossiping events of the time before this connection. */
+  private boolean isGossiped() {
+    return shared && nanoTime.getAsLong() - connectedAt < GOSSIP.toNanos();
+  }
+
+  private boolean cameBefore(EventKey key) {
+    return recent.getOrDefault(key, connection) < connection;
+  }
+
+  private void remember(EventKey key) {
+    if (recent.put(key, connection) == null) {
+      recentBytes += key.size();
+    }
+    Iterator<EventKey> oldest = recent.keySet().iterator();
+    while (recent.size() > MAX_EVENTS || recentBytes > MAX_BYTES) {
+      recentBytes -= oldest.next().size();
+      oldest.remove();
+    }
+  }
+
+  private static long later(long a, long b) {
+    return Long.compareUnsigned(a, b) >= 0 ? a : b;
+  }
+
+  /**
+   * Finds out whether the cluster was restarted, until that is known; to be called now and then.
+   *
+   * @return whether the agent knows no other node
+   */
+  boolean checkClocks() {
+    if (clocksChecked) {
+      return false;
+    }
+    AgentStats now;
+    try {
+      now = agent.get();
+    } catch (SerfException e) {
+      log.log(Level.DEBUG, String.valueOf(e.getMessage()));
+      return false;
+    }
+    if (now.members() == 1) {
+      return true;
+    }
+    boolean behind =
+        Long.compareUnsigned(now.eventTime(), newestEvent) <= 0
+            || Long.compareUnsigned(now.queryTime(), newestQuery) <= 0;
+    if (!behind) {
+      clocksChecked = true;
+    } else if (now.memberTime() > 1) { // It has joined, so that it has the clocks of the others.
+      clocksChecked = true;
+      log.log(Level.INFO, "the Serf cluster was restarted: its Lamport clocks began again");
+      recent.clear();
+      recentBytes = 0;
+      shared = false;
+      newestEvent = 0;
+      newestQuery = 0;
+    }
+    return false;
+  }
+}

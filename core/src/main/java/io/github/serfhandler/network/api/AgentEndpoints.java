@@ -1,0 +1,141 @@
+package io.github.serfhandler.network.api;
+
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.network.api.CatalogData.AnswerKey;
+import io.github.serfhandler.network.api.filter.Filter;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Utf8Buffer;
+import io.github.serfhandler.util.http.HttpServer;
+import io.github.serfhandler.util.http.RequestHandler;
+import io.github.serfhandler.util.http.ServerRequest;
+import io.github.serfhandler.util.http.ServerResponse;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** The endpoints of Consul's API about this node, the members and the datacenters. Thread-safe. */
+final class AgentEndpoints {
+  /** Clients that need a newer Consul than this would ask for what serf-handler does not have. */
+  private static final String CONSUL_VERSION = "1.16.0";
+
+  private static final int CONSUL_PORT = 8300;
+
+  private final Supplier<CatalogData> present;
+
+  /**
+   * Creates the endpoints.
+   *
+   * @param present returns the data, or fails before the first snapshot
+   */
+  AgentEndpoints(Supplier<CatalogData> present) {
+    this.present = present;
+  }
+
+  void addTo(HttpServer server) {
+    server.route("GET", "/v1/agent/self", plain(AgentEndpoints::self));
+    server.route("GET", "/v1/agent/members", this::members);
+    // Consul answers these without a token, and clients ask for them to see whether it runs.
+    server.openRoute("GET", "/v1/status/leader", plain((data, out) -> out.quoted(leader(data))));
+    server.openRoute(
+        "GET",
+        "/v1/status/peers",
+        plain((data, out) -> ResponseWriter.texts(out, List.of(leader(data)))));
+    server.openRoute(
+        "GET",
+        "/v1/catalog/datacenters",
+        plain((data, out) -> ResponseWriter.texts(out, data.names())));
+  }
+
+  /** Writes the answer to a request without parameters. */
+  private interface Writer {
+    void write(CatalogData data, Utf8Buffer out);
+  }
+
+  private RequestHandler plain(Writer writer) {
+    return request -> {
+      CatalogData now = present.get();
+      Datacenter unused = now.datacenter(now.key(request.parameter("dc")));
+      return json(out -> writer.write(now, out)).now();
+    };
+  }
+
+  private static ServerResponse json(Consumer<Utf8Buffer> writer) {
+    return ServerResponse.of("application/json", ResponseWriter.bytes(writer));
+  }
+
+  private static void self(CatalogData data, Utf8Buffer out) {
+    Optional<Node> self = data.snapshot().node(data.self());
+    out.ascii("{\"Config\":{\"Datacenter\":").quoted(data.defaultName());
+    out.ascii(",\"NodeID\":\"").ascii(Datacenter.nodeId(data.self()));
+    out.ascii("\",\"NodeName\":").quoted(data.self());
+    out.ascii(",\"Revision\":\"serf-handler\",\"Server\":false,\"Version\":\"");
+    out.ascii(CONSUL_VERSION).ascii("\"},\"Meta\":");
+    ResponseWriter.object(out, self.map(UserTags::of).orElse(Map.of()), out::quoted);
+    out.ascii(",\"Stats\":{\"serf_lan\":{\"members\":\"").number(count(data, all -> true));
+    out.ascii("\",\"failed\":\"").number(count(data, MemberStatus.FAILED::equals));
+    out.ascii("\",\"left\":\"").number(count(data, MemberStatus.LEFT::equals)).ascii("\"}}");
+    if (self.isPresent()) {
+      out.ascii(",\"Member\":");
+      ResponseWriter.member(out, withVersion(self.get().member()));
+      InetAddress address = self.get().addr();
+      if (address != null) {
+        out.ascii(",\"DebugConfig\":{\"SerfAdvertiseAddrLAN\":\"tcp://");
+        out.endpoint(address, self.get().member().port()).ascii("\"}");
+      }
+    }
+    out.ascii('}');
+  }
+
+  /** Adds the tag in which Nomad looks for the version of Consul. */
+  private static Member withVersion(Member member) {
+    Map<String, String> tags = new HashMap<>(member.tags());
+    tags.putIfAbsent("build", CONSUL_VERSION);
+    return new Member(member.name(), member.addr(), member.port(), tags, member.status());
+  }
+
+  private static int count(CatalogData data, Predicate<MemberStatus> filter) {
+    int count = 0;
+    for (Member member : data.snapshot().catalog().members()) {
+      count += filter.test(member.status()) ? 1 : 0;
+    }
+    return count;
+  }
+
+  private CompletionStage<ServerResponse> members(ServerRequest request) {
+    boolean wan = CatalogQuery.isYes(request, "wan");
+    Predicate<Member> filter = Filter.of(request, ResponseFields.MEMBER);
+    CatalogData now = present.get();
+    return now.answer(
+            AnswerKey.of(
+                request.path() + (wan ? "?wan" : ""), request.parameter("filter").orElse("")),
+            () ->
+                json(
+                    out ->
+                        ResponseWriter.list(
+                            out,
+                            now.snapshot().catalog().members().stream()
+                                .filter(member -> !wan && filter.test(member))
+                                .toList(),
+                            member -> ResponseWriter.member(out, member))))
+        .now();
+  }
+
+  /** Returns an address for clients that want to see a leader: Serf has none. */
+  private static String leader(CatalogData data) {
+    for (Member member : data.snapshot().catalog().members()) {
+      if (member.status() == MemberStatus.ALIVE && member.addr() != null) {
+        String address = Addresses.text(member.addr());
+        return (address.indexOf(':') < 0 ? address : "[" + address + "]") + ":" + CONSUL_PORT;
+      }
+    }
+    return "";
+  }
+}

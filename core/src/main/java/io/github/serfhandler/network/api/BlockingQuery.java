@@ -1,0 +1,64 @@
+package io.github.serfhandler.network.api;
+
+import io.github.serfhandler.service.definition.RegistrationBody;
+import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.ServerRequest;
+import io.github.serfhandler.util.http.WaitingRequests;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
+
+/**
+ * How long a request waits for news. Immutable.
+ *
+ * @param index the index that the client knows; 0 to answer at once
+ * @param max the maximum time, with a random part so that clients do not come back together
+ * @param request takes the place among those that wait
+ */
+public record BlockingQuery(long index, Duration max, ServerRequest request) {
+  private static final Duration DEFAULT = Duration.ofMinutes(5);
+  private static final Duration LONGEST = Duration.ofMinutes(10);
+  private static final int RANDOM_SHARE = 16;
+  private static final Pattern INDEX = Pattern.compile("[0-9]{0,18}");
+
+  /**
+   * Reads the parameters {@code index} and {@code wait}.
+   *
+   * @throws HttpException if one is invalid
+   */
+  public static BlockingQuery of(ServerRequest request) {
+    String index = request.parameter("index").orElse("");
+    String time = request.parameter("wait").orElse("");
+    if (index.isEmpty() && time.isEmpty()) {
+      return new BlockingQuery(0, DEFAULT, request);
+    }
+    if (!INDEX.matcher(index).matches()) {
+      throw new HttpException(400, "Invalid index");
+    }
+    Duration wait;
+    try {
+      wait = RegistrationBody.duration("wait time", time);
+    } catch (IllegalArgumentException e) {
+      throw new HttpException(400, String.valueOf(e.getMessage()));
+    }
+    if (wait.isZero()) {
+      wait = DEFAULT;
+    } else if (wait.compareTo(LONGEST) > 0) {
+      wait = LONGEST;
+    }
+    long random = ThreadLocalRandom.current().nextLong(wait.toNanos() / RANDOM_SHARE + 1);
+    return new BlockingQuery(
+        index.isEmpty() ? 0 : Long.parseLong(index), wait.plusNanos(random), request);
+  }
+
+  /** Returns the same one for another index. */
+  BlockingQuery withIndex(long other) {
+    return new BlockingQuery(other, max, request);
+  }
+
+  /** Starts to wait, see {@link WaitingRequests#start}. */
+  CompletableFuture<Boolean> start(Duration longest) {
+    return request.waiting().start(request.sender(), longest);
+  }
+}

@@ -1,0 +1,383 @@
+package io.github.serfhandler.network.api;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.InstanceMetadata.Weights;
+import io.github.serfhandler.catalog.Listing;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.RetainedInstance;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.SharedInstance;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.network.api.Datacenter.NodeEntry;
+import io.github.serfhandler.network.api.Datacenter.ServiceEntry;
+import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.ServerResponse;
+import java.lang.ref.SoftReference;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/**
+ * A snapshot in the form of Consul's catalog: each product is a datacenter. Immutable, except that
+ * it keeps answers which may be asked for again.
+ */
+final class CatalogData {
+  private static final long MAX_KEPT_BYTES = 2 * 1024 * 1024;
+  private static final long ENTRY_BYTES = 100;
+  private static final int MAX_LARGE = 16;
+  private static final String JOINED = "*";
+  private static final String ALIVE = "Agent alive and reachable";
+  private static final Weights EVEN = new Weights(1, 1);
+
+  /** The note of an instance whose node has not said why. */
+  private static final String DOWN = "out of service: a check on its node fails, or it is drained";
+
+  private static final String ALL_DOWN =
+      "all instances of this service are out of service, so none is left out";
+
+  /**
+   * What an answer depends on. Two requests with equal keys get the same answer.
+   *
+   * @param datacenter the key of the datacenter
+   * @param path which data of it
+   * @param passing whether only instances are shown whose checks all pass
+   * @param near whether the answer is sorted by distance
+   * @param cached whether the answer says that it comes from a cache
+   * @param tags those that each instance must have
+   * @param nodeMeta the metadata that each node must have
+   * @param filter an expression; {@code ""} for none
+   */
+  record AnswerKey(
+      String datacenter,
+      String path,
+      boolean passing,
+      boolean near,
+      boolean cached,
+      Set<String> tags,
+      Map<String, String> nodeMeta,
+      String filter) {
+    /** Returns the key of an answer that depends on nothing but a filter. */
+    static AnswerKey of(String path, String filter) {
+      return new AnswerKey("", path, false, false, false, Set.of(), Map.of(), filter);
+    }
+
+    private int size() {
+      int size = path.length() + filter.length();
+      for (String tag : tags) {
+        size += tag.length();
+      }
+      for (Map.Entry<String, String> meta : nodeMeta.entrySet()) {
+        size += meta.getKey().length() + meta.getValue().length();
+      }
+      return size;
+    }
+  }
+
+  private final Snapshot snapshot;
+  private final DownReasons reasons;
+  private final String defaultName;
+  private final SortedMap<String, Datacenter> datacenters = new TreeMap<>();
+  private final Set<String> withoutReason = new HashSet<>();
+  private final Map<AnswerKey, ServerResponse> answers = new ConcurrentHashMap<>();
+
+  @GuardedBy("this")
+  private long keptBytes;
+
+  /** Answers that are too long to keep them for certain, the oldest first. */
+  @GuardedBy("this")
+  private final Map<AnswerKey, SoftReference<ServerResponse>> large = new LinkedHashMap<>();
+
+  /**
+   * Creates the catalog.
+   *
+   * @param reasons why instances are out of service whose registrations do not say so, as far as
+   *     that is known
+   * @param joined whether requests that name no datacenter get the services of all products, as
+   *     {@code PRODUCT-SERVICE}
+   */
+  CatalogData(Snapshot snapshot, DownReasons reasons, boolean joined) {
+    this.snapshot = snapshot;
+    this.reasons = reasons;
+    this.defaultName = snapshot.defaultProduct().orElse("serf");
+    Map<String, NodeEntry> nodes = nodes(snapshot);
+    SortedMap<String, List<ServiceEntry>> all = new TreeMap<>();
+    snapshot
+        .withFailed()
+        .products()
+        .forEach(
+            (product, services) -> {
+              SortedMap<String, List<ServiceEntry>> entries = new TreeMap<>();
+              services.forEach(
+                  (service, instances) -> {
+                    entries.put(service, entries(product, service, service, instances, nodes));
+                    if (joined) {
+                      String name = product + "-" + service;
+                      all.merge(
+                          name,
+                          entries(product, service, name, instances, nodes),
+                          CatalogData::joined);
+                    }
+                  });
+              datacenters.put(
+                  product, new Datacenter(product, members(product, entries, nodes), entries));
+            });
+    if (joined) {
+      datacenters.put(JOINED, new Datacenter(defaultName, List.copyOf(nodes.values()), all));
+    }
+  }
+
+  /** Joins a-b/c and a/b-c. */
+  private static <T> List<T> joined(List<? extends T> first, List<? extends T> second) {
+    List<T> both = new ArrayList<>(first);
+    both.addAll(second);
+    return both;
+  }
+
+  /** All nodes that have not left, and those that only the mass-loss guard remembers. */
+  private static Map<String, NodeEntry> nodes(Snapshot snapshot) {
+    Map<String, String> retained = new HashMap<>();
+    for (RetainedInstance one : snapshot.view().retained()) {
+      retained.put(one.instance().node(), note(one));
+    }
+    Map<String, NodeEntry> entries = new LinkedHashMap<>();
+    for (Node node : snapshot.nodes()) {
+      boolean alive = node.status() == MemberStatus.ALIVE;
+      String note = alive ? ALIVE : retained.get(node.name());
+      if (note != null || node.status() == MemberStatus.FAILED) {
+        entries.put(
+            node.name(),
+            new NodeEntry(
+                node.name(),
+                node.addr(),
+                note != null,
+                note == null ? "failed" : note,
+                UserTags.of(node)));
+      }
+    }
+    return entries;
+  }
+
+  private static String note(RetainedInstance retained) {
+    return retained.cause().reason() + "; the mass-loss guard keeps it until " + retained.until();
+  }
+
+  private List<ServiceEntry> entries(
+      String product,
+      String service,
+      String name,
+      List<Instance> instances,
+      Map<String, NodeEntry> nodes) {
+    Set<Instance> passing = new HashSet<>(snapshot.view().instances(product, service));
+    Set<Instance> down = new HashSet<>(snapshot.view().down(product, service));
+    List<ServiceEntry> entries = new ArrayList<>(instances.size());
+    boolean isEven =
+        instances.stream()
+            .map(Instance::source)
+            .allMatch(
+                one ->
+                    !one.metadata().hasWeights()
+                        && one.weight() == ServiceRegistration.DEFAULT_WEIGHT);
+    for (Instance instance : instances) {
+      NodeEntry node =
+          nodes.getOrDefault(
+              instance.node(),
+              new NodeEntry(instance.node(), instance.addr(), true, ALIVE, Map.of()));
+      boolean passes = passing.contains(instance);
+      String note = instance.source().reason();
+      if (passes) {
+        note = instance.source().down() ? ALL_DOWN : note.isEmpty() ? node.note() : note;
+      } else if (!down.contains(instance)) {
+        note = "failed";
+      } else if (note.isEmpty()) {
+        note = reasons.of(product, service, instance).orElse(DOWN);
+        if (note.equals(DOWN)) {
+          withoutReason.add(instance.node());
+        }
+      }
+      ServiceRegistration source = instance.source();
+      Weights weights = isEven ? EVEN : source.weights();
+      List<Listing.Entry> listed = source.metadata().listing().entries();
+      if (listed.isEmpty()) {
+        entries.add(new ServiceEntry(node, name, instance, source, null, weights, passes, note));
+      }
+      boolean hasLabels = listed.stream().anyMatch(one -> !one.labels().isEmpty());
+      for (Listing.Entry one : listed) {
+        ServiceRegistration own =
+            hasLabels ? source.with(source.metadata().with(one.labels())) : source;
+        boolean hasName = !one.name().isEmpty() && NameRules.legalFor(one.name()).equals(name);
+        entries.add(
+            new ServiceEntry(
+                node,
+                hasName ? one.name() : name,
+                instance,
+                own,
+                withUniqueId(one, instance),
+                weights,
+                passes && !SharedInstance.isExcluded(source, one),
+                note));
+      }
+    }
+    return entries;
+  }
+
+  /** Clients keep one instance for each ID of a node, so an application must not hide another. */
+  private Listing.Entry withUniqueId(Listing.Entry entry, Instance instance) {
+    Node node =
+        entry.id().startsWith(instance.node() + ":")
+            ? snapshot.node(instance.node()).orElse(null)
+            : null;
+    for (ServiceRegistration other :
+        node == null ? List.<ServiceRegistration>of() : node.services()) {
+      for (String name : List.of(other.service(), other.product() + "-" + other.service())) {
+        if (node != null
+            && other.metadata().listing().entries().isEmpty()
+            && entry
+                .id()
+                .equals(
+                    ServiceEntry.id(node.name(), node.addr(), name, other.port(), other.addr()))) {
+          return entry.withId(entry.id() + ":registered");
+        }
+      }
+    }
+    return entry;
+  }
+
+  /** Returns the nodes that belong to a product or run a service of it, or belong to none. */
+  private List<NodeEntry> members(
+      String product,
+      SortedMap<String, List<ServiceEntry>> services,
+      Map<String, NodeEntry> nodes) {
+    Set<String> running = new HashSet<>();
+    services.values().forEach(entries -> entries.forEach(one -> running.add(one.node().name())));
+    List<NodeEntry> members = new ArrayList<>();
+    for (NodeEntry entry : nodes.values()) {
+      Node node = snapshot.node(entry.name()).orElseThrow();
+      if (running.contains(entry.name())
+          || node.products().contains(product)
+          || (node.products().isEmpty() && node.services().isEmpty())) {
+        members.add(entry);
+      }
+    }
+    return members;
+  }
+
+  /** Returns what queries can wait for, by name. */
+  Map<String, Object> parts() {
+    Map<String, Object> parts = new HashMap<>();
+    datacenters.forEach(
+        (key, datacenter) -> {
+          parts.put(key + " all", datacenter);
+          parts.put(key + " nodes", datacenter.nodes());
+          parts.put(key + " services", datacenter.tags(entry -> true));
+          datacenter
+              .services()
+              .forEach(
+                  (name, entries) ->
+                      parts.merge(
+                          key + part(name), entries, (a, b) -> joined((List<?>) a, (List<?>) b)));
+        });
+    return parts;
+  }
+
+  /** Returns what follows the key of a datacenter in the name of a service's part. */
+  static String part(String service) {
+    return "/" + NameRules.legalFor(service).toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns the nodes that have not said why services of theirs are out of service. */
+  Set<String> withoutReason() {
+    return withoutReason;
+  }
+
+  /** Returns the local node's name. */
+  String self() {
+    return snapshot.self();
+  }
+
+  Snapshot snapshot() {
+    return snapshot;
+  }
+
+  /** Returns the name of the datacenter for requests that name none. */
+  String defaultName() {
+    return defaultName;
+  }
+
+  /** Returns the names of the products that this node sees. */
+  Set<String> names() {
+    return snapshot.view().products().keySet();
+  }
+
+  /** Returns the key of the datacenter that a request names, the first part of a part's name. */
+  String key(Optional<String> name) {
+    String asked = name.orElse("");
+    if (datacenters.containsKey(asked)) {
+      return asked;
+    } else if (!asked.isEmpty()) {
+      return datacenters.keySet().stream()
+          .filter(asked::equalsIgnoreCase)
+          .findFirst()
+          .orElse(asked);
+    }
+    return datacenters.containsKey(JOINED) ? JOINED : defaultName;
+  }
+
+  /**
+   * Returns a datacenter.
+   *
+   * @throws HttpException if this node does not see it
+   */
+  Datacenter datacenter(String key) {
+    Datacenter datacenter = datacenters.get(key);
+    if (datacenter == null) {
+      if (key.equals(defaultName)) {
+        return new Datacenter(defaultName, List.of(), new TreeMap<>());
+      }
+      throw new HttpException(500, "No path to datacenter");
+    }
+    return datacenter;
+  }
+
+  /** Returns an answer, which is made once as long as there is memory for it. */
+  ServerResponse answer(AnswerKey key, Supplier<ServerResponse> writer) {
+    ServerResponse known = answers.get(key);
+    return known != null ? known : makeAnswer(key, writer);
+  }
+
+  /** One at a time: an answer about thousands of nodes needs many megabytes while it is made. */
+  private synchronized ServerResponse makeAnswer(AnswerKey key, Supplier<ServerResponse> writer) {
+    ServerResponse known = answers.get(key);
+    if (known == null && large.containsKey(key)) {
+      known = large.get(key).get();
+    }
+    if (known != null) {
+      return known;
+    }
+    ServerResponse answer = writer.get();
+    long size = ENTRY_BYTES + key.size() + answer.body().length;
+    if (keptBytes + size <= MAX_KEPT_BYTES) {
+      answers.put(key, answer);
+      keptBytes += size;
+    } else {
+      large.put(key, new SoftReference<>(answer));
+      if (large.size() > MAX_LARGE) {
+        large.remove(large.keySet().iterator().next());
+      }
+    }
+    return answer;
+  }
+}

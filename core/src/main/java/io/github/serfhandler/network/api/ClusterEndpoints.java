@@ -1,0 +1,336 @@
+package io.github.serfhandler.network.api;
+
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.Coordinate;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.network.api.IndexedData.IndexedPart;
+import io.github.serfhandler.network.api.ReceivedEvents.Received;
+import io.github.serfhandler.util.Utf8Buffer;
+import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.HttpServer;
+import io.github.serfhandler.util.http.RequestHandler;
+import io.github.serfhandler.util.http.ServerRequest;
+import io.github.serfhandler.util.http.ServerResponse;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The endpoints of Consul's API that are commands of Serf: events, join, leave and coordinates.
+ * Thread-safe.
+ *
+ * <p>An event can start programs on all nodes, and its payload can be secret; join and leave change
+ * the cluster for everybody. The Serf agent lets only those do this who have the key of its RPC
+ * port. Without a token every user of the machine could send these requests, so they need one.
+ */
+public final class ClusterEndpoints implements AutoCloseable {
+  private static final int MAX_COMMANDS = 20;
+  private static final long COORDINATES_NANOS = 60_000_000_000L;
+  private static final String ALL = "";
+
+  private final Supplier<SerfClient> agent;
+  private final Supplier<@Nullable Snapshot> snapshot;
+
+  /** Runs the commands one by one; a join can take 10 s. */
+  private final ExecutorService commands = WorkerThread.executor("api-commands", MAX_COMMANDS);
+
+  /** Answers the requests that have waited, however many there are. */
+  private final ExecutorService answers = WorkerThread.executor("api-fleet", Integer.MAX_VALUE);
+
+  private final ReceivedEvents events = new ReceivedEvents(answers);
+
+  /** The coordinates that were measured last; only for alive nodes. */
+  private final IndexedData<Map<String, Coordinate>> coordinates =
+      new IndexedData<>(Map.of(), System.currentTimeMillis(), answers);
+
+  // Used by the thread of the commands.
+  private List<String> measured = List.of();
+  private long measuredAt;
+
+  /**
+   * Creates the API.
+   *
+   * @param agent returns a new connection to the Serf agent, which is closed after use
+   * @param snapshot returns the newest one; null before the first
+   */
+  public ClusterEndpoints(Supplier<SerfClient> agent, Supplier<@Nullable Snapshot> snapshot) {
+    this.agent = agent;
+    this.snapshot = snapshot;
+  }
+
+  /** Adds the endpoints to a server. */
+  public void addTo(HttpServer server) {
+    server.route("PUT", "/v1/event/fire/", withToken(this::fire));
+    server.route("GET", "/v1/event/list", this::list);
+    server.route("PUT", "/v1/agent/join/", withToken(this::join));
+    server.route("PUT", "/v1/agent/force-leave/", withToken(this::forceLeave));
+    server.route("PUT", "/v1/agent/leave", withToken(request -> run(SerfClient::leave)));
+    server.route("GET", "/v1/coordinate/nodes", this::coordinates);
+    server.route("GET", "/v1/coordinate/node/", this::coordinate);
+    server.route("GET", "/v1/coordinate/datacenters", this::datacenters);
+  }
+
+  /** Adds a user event that this node has received. Does not wait. */
+  public void received(UserEvent event) {
+    events.add(event);
+  }
+
+  private static RequestHandler withToken(RequestHandler handler) {
+    return request -> {
+      request.sender().requireToken();
+      return handler.handle(request);
+    };
+  }
+
+  /** Runs a command of the Serf agent on another thread. */
+  private <T> CompletableFuture<T> command(Function<SerfClient, T> command) {
+    try {
+      return CompletableFuture.supplyAsync(
+          () -> {
+            try (SerfClient client = agent.get()) {
+              return command.apply(client);
+            } catch (SerfException e) {
+              throw new HttpException(500, String.valueOf(e.getMessage()));
+            }
+          },
+          commands);
+    } catch (RejectedExecutionException e) {
+      throw new HttpException(503, "too many commands wait for the Serf agent; try again later");
+    }
+  }
+
+  private CompletionStage<ServerResponse> run(Consumer<SerfClient> command) {
+    return command(
+        client -> {
+          command.accept(client);
+          return ServerResponse.of("application/json", new byte[0]);
+        });
+  }
+
+  private static ServerResponse json(Consumer<Utf8Buffer> writer) {
+    return ServerResponse.of("application/json", ResponseWriter.bytes(writer));
+  }
+
+  private static ServerResponse json(long index, Consumer<Utf8Buffer> writer) {
+    return new ServerResponse(
+        200, "application/json", ConsulApi.headers(index), ResponseWriter.bytes(writer));
+  }
+
+  private CompletionStage<ServerResponse> fire(ServerRequest request) {
+    for (String filter : List.of("node", "service", "tag")) {
+      if (!request.parameter(filter).orElse("").isEmpty()) {
+        throw new HttpException(
+            501, "events of Serf reach all nodes; leave out " + filter + ", or send a query");
+      }
+    }
+    String name = rest(request, "/v1/event/fire/");
+    Payload payload = Payload.of(request.body());
+    CompletableFuture<Received> received = events.expect(name, payload);
+    return command(
+            client -> {
+              client.event(name, payload);
+              return true;
+            })
+        .thenCompose(
+            sent ->
+                received.exceptionally(
+                    timeout -> {
+                      throw notReceived(name);
+                    }))
+        .thenApply(event -> json(out -> write(out, event)));
+  }
+
+  private static HttpException notReceived(String name) {
+    return new HttpException(
+        500,
+        "the event %s was sent, but this node has not received it; are events set to off?"
+            .formatted(SafeText.quote(name)));
+  }
+
+  private CompletionStage<ServerResponse> list(ServerRequest request) {
+    if (!request.sender().trusted()) {
+      throw new HttpException(
+          403,
+          "events can have secrets in their payload, so this needs the token of the API; set api.token_file, and send the token in the header X-Consul-Token");
+    }
+    return events
+        .await(request.parameter("name").orElse(""), BlockingQuery.of(request))
+        .thenApply(
+            shown ->
+                json(
+                    ReceivedEvents.index(shown),
+                    out -> ResponseWriter.list(out, shown, event -> write(out, event))));
+  }
+
+  private static void write(Utf8Buffer out, Received received) {
+    UserEvent event = received.event();
+    out.ascii("{\"ID\":\"").ascii(received.id().toString());
+    out.ascii("\",\"Name\":").quoted(event.name()).ascii(",\"Payload\":");
+    if (event.payload().isEmpty()) {
+      out.ascii("null");
+    } else {
+      out.ascii('"').raw(Base64.getEncoder().encode(event.payload().bytes())).ascii('"');
+    }
+    out.ascii(",\"NodeFilter\":\"\",\"ServiceFilter\":\"\",\"TagFilter\":\"\",\"Version\":1");
+    out.ascii(",\"LTime\":").ascii(Long.toUnsignedString(event.ltime())).ascii('}');
+  }
+
+  private CompletionStage<ServerResponse> join(ServerRequest request) {
+    if (CatalogQuery.isYes(request, "wan")) {
+      throw new HttpException(501, "Serf has one cluster and no WAN; join it without ?wan");
+    }
+    String address = rest(request, "/v1/agent/join/");
+    return run(
+        client -> {
+          int unused = client.join(List.of(address), /* replay= */ false);
+        });
+  }
+
+  private CompletionStage<ServerResponse> forceLeave(ServerRequest request) {
+    String node = rest(request, "/v1/agent/force-leave/");
+    return run(client -> client.forceLeave(node, CatalogQuery.isYes(request, "prune")));
+  }
+
+  private static String rest(ServerRequest request, String folder) {
+    String rest = request.path().substring(folder.length());
+    if (rest.isEmpty()) {
+      throw new HttpException(400, "a name is missing behind " + folder);
+    }
+    return rest;
+  }
+
+  private Snapshot latest() {
+    Snapshot latest = snapshot.get();
+    if (latest == null) {
+      throw new HttpException(500, "No cluster leader");
+    }
+    return latest;
+  }
+
+  /** Returns the names of the alive nodes, or of those that belong to the product in {@code dc}. */
+  private List<String> nodes(ServerRequest request) {
+    String product = request.parameter("dc").orElse("");
+    if (!product.isEmpty() && !latest().view().products().containsKey(product)) {
+      throw new HttpException(500, "No path to datacenter");
+    }
+    return nodes(product);
+  }
+
+  private List<String> nodes(String product) {
+    return latest().catalog().nodes().stream()
+        .filter(node -> node.status() == MemberStatus.ALIVE)
+        .filter(node -> product.isEmpty() || node.products().contains(product))
+        .map(Node::name)
+        .toList();
+  }
+
+  /** Measures the coordinates of all nodes, if that was more than a minute ago. */
+  private Map<String, Coordinate> measure(SerfClient client) {
+    List<String> names = nodes("");
+    long now = System.nanoTime();
+    if (!names.equals(measured) || now - measuredAt > COORDINATES_NANOS) {
+      Map<String, Coordinate> found = new TreeMap<>();
+      for (String name : names) {
+        client.coordinate(name).ifPresent(coordinate -> found.put(name, coordinate));
+      }
+      coordinates.update(found, Map.of(ALL, found));
+      measured = names;
+      measuredAt = now;
+    }
+    return coordinates.read(ALL).data();
+  }
+
+  /** Returns the coordinates, later if the client knows them. */
+  private CompletionStage<IndexedPart<Map<String, Coordinate>>> await(ServerRequest request) {
+    BlockingQuery wait = BlockingQuery.of(request);
+    return command(this::measure).thenCompose(known -> coordinates.await(ALL, wait));
+  }
+
+  private CompletionStage<ServerResponse> coordinates(ServerRequest request) {
+    List<String> names = nodes(request);
+    return await(request)
+        .thenApply(
+            version -> json(version.index(), out -> entries(out, only(names, version.data()))));
+  }
+
+  private CompletionStage<ServerResponse> coordinate(ServerRequest request) {
+    String name = rest(request, "/v1/coordinate/node/");
+    return await(request)
+        .thenApply(
+            version -> {
+              Map<String, Coordinate> found = only(List.of(name), version.data());
+              if (found.isEmpty()) {
+                throw new HttpException(404, "Serf knows no coordinate of " + SafeText.quote(name));
+              }
+              return json(version.index(), out -> entries(out, found));
+            });
+  }
+
+  private static Map<String, Coordinate> only(
+      List<String> names, Map<String, Coordinate> coordinates) {
+    Map<String, Coordinate> shown = new TreeMap<>(coordinates);
+    shown.keySet().retainAll(Set.copyOf(names));
+    return shown;
+  }
+
+  /** All products share the cluster, so their coordinates can be compared. */
+  private CompletionStage<ServerResponse> datacenters(ServerRequest request) {
+    List<String> products = List.copyOf(latest().view().products().keySet());
+    return command(
+        client ->
+            json(
+                out ->
+                    ResponseWriter.list(
+                        out,
+                        products,
+                        product -> {
+                          out.ascii("{\"Datacenter\":").quoted(product);
+                          out.ascii(",\"AreaID\":\"wan\",\"Coordinates\":");
+                          entries(out, only(nodes(product), measure(client)));
+                          out.ascii('}');
+                        })));
+  }
+
+  private static void entries(Utf8Buffer out, Map<String, Coordinate> shown) {
+    ResponseWriter.list(
+        out,
+        shown.entrySet(),
+        entry -> {
+          Coordinate coordinate = entry.getValue();
+          out.ascii("{\"Node\":").quoted(entry.getKey()).ascii(",\"Segment\":\"\",\"Coord\":{");
+          List<String> vector = new ArrayList<>();
+          coordinate.vec().forEach(value -> vector.add(value.toString()));
+          out.ascii("\"Vec\":[").ascii(String.join(",", vector));
+          out.ascii("],\"Error\":").ascii(Double.toString(coordinate.error()));
+          out.ascii(",\"Adjustment\":").ascii(Double.toString(coordinate.adjustment()));
+          out.ascii(",\"Height\":").ascii(Double.toString(coordinate.height())).ascii("}}");
+        });
+  }
+
+  /** Ends the wait of all queries. */
+  @Override
+  public void close() {
+    events.close();
+    coordinates.close();
+    commands.shutdown();
+    answers.shutdown();
+  }
+}

@@ -1,0 +1,213 @@
+package io.github.serfhandler.network.api;
+
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.util.http.HttpException;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The addresses of services that have registered with a host name. A name may move to another
+ * machine, as after a failover of a database; its service follows within seconds. While a name
+ * cannot be resolved, its last address counts; a service that has never had one is not announced.
+ * Thread-safe.
+ *
+ * <p>A lookup can block for many seconds, so each user has separate queues: one for registrations,
+ * and one for refreshing the names that are registered.
+ */
+final class HostNames implements AutoCloseable {
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+  private static final int MAX_USERS = 8;
+  private static final long LOOK_NANOS = Duration.ofSeconds(5).toNanos();
+
+  private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}");
+
+  /**
+   * Where a service is. Immutable.
+   *
+   * @param address null if others reach it at the address of the node, or if it is not known
+   * @param isKnown false for a host name that cannot be resolved now
+   */
+  record Place(@Nullable InetAddress address, boolean isKnown) {}
+
+  /** Resolves a name, which can take seconds. */
+  interface Resolver {
+    InetAddress resolve(String host) throws UnknownHostException;
+  }
+
+  private final LocalServices services;
+  private final Supplier<@Nullable Snapshot> snapshot;
+  private final OpenAccess openAccess;
+  private final Resolver resolver;
+  private final UserQueues lookups = new UserQueues("api-names", HostNames::maxLookups, MAX_USERS);
+
+  /** The limit on registrations bounds the number of users. */
+  private final UserQueues refreshes = new UserQueues("host-names", user -> 1, Integer.MAX_VALUE);
+
+  private volatile boolean isClosed;
+  private final WorkerThread follower = new WorkerThread();
+
+  /** The last addresses that services may not have, by ID. */
+  private final Map<String, InetAddress> refused = new ConcurrentHashMap<>();
+
+  HostNames(
+      LocalServices services,
+      Supplier<@Nullable Snapshot> snapshot,
+      OpenAccess openAccess,
+      Resolver resolver) {
+    this.services = services;
+    this.snapshot = snapshot;
+    this.openAccess = openAccess;
+    this.resolver = resolver;
+  }
+
+  /**
+   * Returns where a service is, from the address that its application has sent.
+   *
+   * @param user who has sent it
+   */
+  CompletionStage<Place> place(String host, Owner user) {
+    InetAddress literal = Addresses.parse(host);
+    if (host.isEmpty() || literal != null) {
+      return CompletableFuture.completedFuture(new Place(ownToNull(literal), true));
+    }
+    try {
+      return lookups.submit(user, () -> resolve(host));
+    } catch (RejectedExecutionException e) {
+      throw new HttpException(
+          503,
+          "cannot resolve the Address %s now: too many lookups are in progress (at most %d for this user, and %d users at a time); try again, or register an IP address"
+              .formatted(SafeText.quote(host), maxLookups(user), MAX_USERS));
+    }
+  }
+
+  private static int maxLookups(Owner user) {
+    return user.isTrusted() ? 100 : 50;
+  }
+
+  private Place resolve(String host) {
+    try {
+      return new Place(ownToNull(resolver.resolve(host)), true);
+    } catch (UnknownHostException e) {
+      if (HOST.matcher(host).matches()) {
+        return new Place(null, false);
+      }
+      throw new HttpException(
+          400,
+          "cannot resolve the Address %s, which is no host name; register a name or an IP address, and the port in Port"
+              .formatted(SafeText.quote(host)));
+    }
+  }
+
+  private @Nullable InetAddress ownToNull(@Nullable InetAddress address) {
+    Snapshot newest = snapshot.get();
+    InetAddress own =
+        newest == null ? null : newest.node(newest.self()).map(Node::addr).orElse(null);
+    return address == null
+            || address.equals(own)
+            || (address.isLoopbackAddress() && (own == null || !own.isLoopbackAddress()))
+        ? null
+        : address;
+  }
+
+  /** Begins to follow the names of the services, if some have one. */
+  void follow() {
+    if (!services.registrar().hostNames().isEmpty()) {
+      follower.start("host-names", this::look, LOG);
+    }
+  }
+
+  private long look() {
+    CompletableFuture<Void> unused =
+        refresh()
+            .whenComplete(
+                (done, error) -> {
+                  if (error != null) {
+                    LOG.log(Level.ERROR, "internal error while refreshing host names", error);
+                  }
+                });
+    return LOOK_NANOS;
+  }
+
+  /**
+   * Resolves the registered names again, except those of users whose last refresh is still in
+   * progress. The result completes when the refreshes that it has started are finished.
+   */
+  CompletableFuture<Void> refresh() {
+    Map<String, String> names = services.registrar().hostNames();
+    refused.keySet().retainAll(names.keySet());
+    Map<Owner, Map<String, String>> byUser = new HashMap<>();
+    names.forEach(
+        (id, host) ->
+            byUser
+                .computeIfAbsent(services.registrar().ownerOf(id), user -> new TreeMap<>())
+                .put(id, host));
+    List<CompletableFuture<?>> started = new ArrayList<>();
+    for (Map.Entry<Owner, Map<String, String>> user : byUser.entrySet()) {
+      try {
+        started.add(refreshes.run(user.getKey(), () -> user.getValue().forEach(this::refresh)));
+      } catch (RejectedExecutionException e) {
+        LOG.log(Level.DEBUG, "the previous refresh of host names is still in progress");
+      }
+    }
+    return CompletableFuture.allOf(started.toArray(CompletableFuture<?>[]::new));
+  }
+
+  private void refresh(String id, String host) {
+    if (isClosed) {
+      return;
+    }
+    try {
+      InetAddress found = resolver.resolve(host);
+      if (!isClosed && !found.equals(refused.get(id))) {
+        services.registrar().move(id, host, ownToNull(found), this::isAllowed);
+      }
+    } catch (UnknownHostException e) {
+      LOG.log(Level.DEBUG, "cannot resolve " + SafeText.escape(host));
+    }
+  }
+
+  /** Returns whether a service that every local user can have registered may have its address. */
+  private boolean isAllowed(LocalService moved) {
+    try {
+      openAccess.requireOwn(moved);
+      return true;
+    } catch (HttpException e) {
+      InetAddress address = moved.addr();
+      if (address != null) {
+        refused.put(moved.id(), address);
+      }
+      LOG.log(
+          Level.WARNING, moved + " does not get the address of its host name: " + e.getMessage());
+      return false;
+    }
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    lookups.close();
+    refreshes.close();
+    follower.close();
+  }
+}

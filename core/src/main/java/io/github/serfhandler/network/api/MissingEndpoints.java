@@ -1,0 +1,72 @@
+package io.github.serfhandler.network.api;
+
+import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.HttpServer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The endpoints of Consul's API that serf-handler does not have. They answer 501 with what to use
+ * instead: some clients take 404 for a key, service or session that does not exist. Stateless.
+ */
+final class MissingEndpoints {
+  private static final List<String> METHODS = List.of("GET", "PUT", "POST", "DELETE");
+
+  private static final String MESH =
+      "there is no service mesh; use TLS in the services or in the load balancer";
+  private static final String ACL = "there are no access lists; one token (api.token) protects all";
+  private static final String NODES =
+      "only a node itself can register its services; use /v1/agent/service/register there";
+  private static final String EDITION = "there are no namespaces and partitions; use products (dc)";
+  private static final String CONFIG =
+      "there is no configuration of Consul's servers; see /v1/kv for that of the fleet";
+  private static final String QUERY =
+      "there are no prepared queries; use /v1/health/service/NAME?near=_agent";
+
+  /** The answers by path; one that ends with a slash stands for all below it. */
+  private static final Map<String, String> ANSWERS = new LinkedHashMap<>();
+
+  static {
+    put(ACL, "/v1/acl/", "/v1/agent/token/");
+    put(MESH, "/v1/agent/connect/", "/v1/connect/", "/v1/catalog/connect/", "/v1/health/connect/");
+    put(MESH, "/v1/catalog/gateway-services/", "/v1/health/ingress/", "/v1/discovery-chain/");
+    put(MESH, "/v1/exported-services", "/v1/imported-services", "/v1/peering", "/v1/peering/");
+    put(MESH, "/v1/peerings");
+    put(NODES, "/v1/catalog/register", "/v1/catalog/deregister");
+    put(CONFIG, "/v1/config", "/v1/config/", "/v1/operator/");
+    put(EDITION, "/v1/namespace", "/v1/namespace/", "/v1/namespaces");
+    put(EDITION, "/v1/partition", "/v1/partition/", "/v1/partitions");
+    put(QUERY, "/v1/query", "/v1/query/");
+    put("there are no sessions and locks, which need a quorum; use etcd for them", "/v1/session/");
+    put("there are no transactions; change one key after the other", "/v1/txn");
+    put("there are no snapshots; see: serf-handler config --help", "/v1/snapshot");
+    put("Serf measures the coordinates itself", "/v1/coordinate/update");
+    put("the metrics are at /metrics", "/v1/agent/metrics");
+    put("the log is not readable here; run: journalctl -u serf-handler", "/v1/agent/monitor");
+    put("to read the settings again, run: systemctl reload serf-handler", "/v1/agent/reload");
+    put("use the metrics of the machine instead", "/v1/agent/host");
+  }
+
+  private MissingEndpoints() {}
+
+  private static void put(String answer, String... paths) {
+    for (String path : paths) {
+      ANSWERS.put(path, answer);
+    }
+  }
+
+  static void addTo(HttpServer server) {
+    ANSWERS.forEach(
+        (path, answer) -> {
+          for (String method : METHODS) {
+            server.route(
+                method,
+                path,
+                request -> {
+                  throw new HttpException(501, "serf-handler does not have this: " + answer);
+                });
+          }
+        });
+  }
+}

@@ -1,0 +1,147 @@
+package io.github.serfhandler.network.api;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InterfaceAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Which addresses belong to this machine: its own ones, and those of its containers and virtual
+ * machines behind a bridge. Thread-safe.
+ *
+ * <p>Example: Docker gives a container {@code 172.17.0.2} on the bridge {@code docker0}, which has
+ * {@code 172.17.0.1/16}. A bridge that also has a network card, a VLAN, a bond or a tunnel as a
+ * port reaches other machines, so that only its own address counts.
+ *
+ * <p>The folder {@code /sys} may show the devices of another network namespace. Then a device
+ * counts as a bridge of this machine if no gateway is behind it, and if it does not have the
+ * address with which the node is in the cluster.
+ */
+final class NodeAddresses {
+  private static final int GATEWAY = 2;
+
+  private final Path devices;
+  private final Path routes;
+  private final Supplier<List<Local>> addresses;
+
+  /**
+   * An address of an interface. Immutable.
+   *
+   * @param device the name of the interface
+   * @param prefix the number of bits that all addresses of its network share
+   */
+  record Local(String device, InetAddress address, int prefix) {
+    boolean isNeighbour(InetAddress other) {
+      byte[] own = address.getAddress();
+      byte[] theirs = other.getAddress();
+      if (own.length != theirs.length || prefix <= 0) {
+        return false;
+      }
+      for (int bit = 0; bit < prefix; bit++) {
+        if (((own[bit / 8] ^ theirs[bit / 8]) & (0x80 >> bit % 8)) != 0) {
+          return false;
+        }
+      }
+      return true;
+    }
+  }
+
+  NodeAddresses() {
+    this(Path.of("/sys/class/net"), Path.of("/proc/net"), NodeAddresses::local);
+  }
+
+  /**
+   * Creates it for a test.
+   *
+   * @param devices a folder as {@code /sys/class/net}
+   * @param routes a folder as {@code /proc/net}
+   */
+  NodeAddresses(Path devices, Path routes, Supplier<List<Local>> addresses) {
+    this.devices = devices;
+    this.routes = routes;
+    this.addresses = addresses;
+  }
+
+  /**
+   * Returns whether an address belongs to this machine now.
+   *
+   * @param self the address with which the node is in the cluster; null if it is not known
+   */
+  boolean have(InetAddress address, @Nullable InetAddress self) {
+    if (address.isLoopbackAddress() || address.equals(self)) {
+      return true;
+    }
+    List<Local> all = addresses.get();
+    for (Local one : all) {
+      if (one.address().equals(address)
+          || (one.isNeighbour(address) && isInternal(one.device(), all, self))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static List<Local> local() {
+    List<Local> all = new ArrayList<>();
+    try {
+      for (NetworkInterface device : NetworkInterface.networkInterfaces().toList()) {
+        for (InterfaceAddress one : device.getInterfaceAddresses()) {
+          all.add(new Local(device.getName(), one.getAddress(), one.getNetworkPrefixLength()));
+        }
+      }
+    } catch (SocketException e) {
+      return List.of(); // Then nothing but the loopback interface counts.
+    }
+    return all;
+  }
+
+  /** Returns whether only containers and virtual machines of this machine are behind a device. */
+  private boolean isInternal(String device, List<Local> all, @Nullable InetAddress self) {
+    Path folder = devices.resolve(device);
+    try {
+      return Files.isDirectory(folder)
+          ? isInternalBridge(folder)
+          : !hasGateway(device)
+              && all.stream()
+                  .noneMatch(one -> one.device().equals(device) && one.address().equals(self));
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static boolean isInternalBridge(Path bridge) throws IOException {
+    if (!Files.isDirectory(bridge.resolve("bridge"))) {
+      return false;
+    }
+    try (DirectoryStream<Path> ports = Files.newDirectoryStream(bridge.resolve("brif"))) {
+      for (Path port : ports) {
+        Path device = bridge.resolveSibling(port.getFileName());
+        // Linux names the type of VLANs, bonds and tunnels; the ends of containers have none.
+        if (Files.exists(device.resolve("device"))
+            || Files.readString(device.resolve("uevent")).contains("DEVTYPE=")) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  /** Returns whether a route to other networks leaves by a device. */
+  private boolean hasGateway(String device) throws IOException {
+    for (String line : Files.readAllLines(routes.resolve("route"))) {
+      String[] columns = line.strip().split("\\s+", -1);
+      if (columns[0].equals(device) && (Integer.parseInt(columns[3], 16) & GATEWAY) != 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

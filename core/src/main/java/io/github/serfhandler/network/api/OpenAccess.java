@@ -1,0 +1,79 @@
+package io.github.serfhandler.network.api;
+
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.http.HttpException;
+import java.net.InetAddress;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What requests may change that need no token, so that every local user can send them. Thread-safe.
+ *
+ * <p>An application may announce itself: an instance on this machine or in one of its containers,
+ * of a product to which the node belongs anyway. It may take only that out of use. Otherwise a user
+ * without the key of the Serf agent could send the requests of the whole fleet to any address, or
+ * take the services of others away. All else gets the status 403 and the remedy.
+ *
+ * <p>What somebody may change of that later, {@link Owner} decides.
+ */
+final class OpenAccess {
+  private static final String TOKEN = "; set api.token, and send it in the header X-Consul-Token";
+
+  private final LocalServices services;
+  private final Supplier<@Nullable Snapshot> snapshot;
+  private final NodeAddresses addresses;
+
+  OpenAccess(
+      LocalServices services, Supplier<@Nullable Snapshot> snapshot, NodeAddresses addresses) {
+    this.services = services;
+    this.snapshot = snapshot;
+    this.addresses = addresses;
+  }
+
+  private static HttpException forbidden(String reason, String remedy) {
+    return new HttpException(403, "without api.token, " + reason + TOKEN + remedy);
+  }
+
+  /** Requires an instance of this node in one of its products. */
+  void requireOwn(LocalService service) {
+    InetAddress address = service.addr();
+    Snapshot newest = snapshot.get();
+    InetAddress self =
+        newest == null ? null : newest.node(newest.self()).map(Node::addr).orElse(null);
+    if (address != null && !addresses.have(address, self)) {
+      throw forbidden(
+          "applications can only register addresses of this machine and its containers, not "
+              + Addresses.text(address),
+          "");
+    }
+    Optional<Set<String>> products = services.registrar().ownProducts();
+    if (!service.product().isEmpty()
+        && products.isPresent()
+        && !products.get().contains(service.product())) {
+      throw forbidden(
+          "applications can only register services of this node's products (%s), not of %s"
+              .formatted(
+                  products.get().isEmpty() ? "none" : String.join(", ", products.get()),
+                  SafeText.quote(service.product())),
+          ", or add it to the tag products of the Serf agent");
+    }
+  }
+
+  /** Requires a node without services that applications have not registered. */
+  void requireOnlyApplications(Owner by) {
+    if (services.drainer().isNodeDrained()
+        || !services.drainer().mayChange(LocalServices.ALL, by)) {
+      throw forbidden(
+          "requests cannot drain this node or bring it back, since not all of its services have registered over the API as this user",
+          ", or run serf-handler drain or undrain");
+    }
+  }
+}

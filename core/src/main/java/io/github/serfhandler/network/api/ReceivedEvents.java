@@ -1,0 +1,140 @@
+package io.github.serfhandler.network.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.network.api.IndexedData.IndexedPart;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The last user events of the cluster, the newest last. Thread-safe.
+ *
+ * <p>Serf's events have no ID, and their sender does not learn their time. So an ID is made of the
+ * event as it arrives, which is the same on all nodes; who sends an event waits until it is back.
+ */
+final class ReceivedEvents implements AutoCloseable {
+  private static final int MAX_EVENTS = 256;
+  private static final int MAX_PAYLOAD_BYTES = 256 * 1024;
+  private static final long RETURN_SECONDS = 5;
+
+  /** The part that has all events; the others have those with one name. */
+  private static final String ALL = "";
+
+  /** An event with its ID. Immutable. */
+  record Received(UserEvent event, UUID id) {
+    static Received of(UserEvent event) {
+      byte[] name = event.name().getBytes(UTF_8);
+      byte[] payload = event.payload().bytes();
+      ByteBuffer all = ByteBuffer.allocate(Long.BYTES + name.length + 1 + payload.length);
+      all.putLong(event.ltime()).put(name).put((byte) 0).put(payload);
+      UUID hash = UUID.nameUUIDFromBytes(all.array());
+      long low = hash.getLeastSignificantBits();
+      // Clients take both halves together for the index, which has to fit into a positive number.
+      long index = ((hash.getMostSignificantBits() ^ low) >>> 5) | 1;
+      return new Received(event, new UUID(low ^ index, low));
+    }
+
+    long index() {
+      return id.getMostSignificantBits() ^ id.getLeastSignificantBits();
+    }
+  }
+
+  /** An event that this process has sent and not received yet. */
+  private record Sent(String name, Payload payload, CompletableFuture<Received> received) {}
+
+  private final IndexedData<List<Received>> data;
+
+  @GuardedBy("this")
+  private final List<Sent> sent = new ArrayList<>();
+
+  /** Creates it without events; the executor runs what follows a wait. */
+  ReceivedEvents(Executor executor) {
+    data = new IndexedData<>(List.of(), System.currentTimeMillis(), executor);
+  }
+
+  /** Adds an event. */
+  void add(UserEvent event) {
+    Received received = Received.of(event);
+    CompletableFuture<Received> sender = null;
+    synchronized (this) {
+      List<Received> events = new ArrayList<>(data.read(ALL).data());
+      events.add(received);
+      int bytes = events.stream().mapToInt(one -> one.event().payload().size()).sum();
+      while (events.size() > MAX_EVENTS || (bytes > MAX_PAYLOAD_BYTES && events.size() > 1)) {
+        bytes -= events.remove(0).event().payload().size();
+      }
+      Map<String, Object> parts = new HashMap<>();
+      events.forEach(one -> parts.put(one.event().name(), one.id()));
+      parts.put(ALL, received.id());
+      data.update(List.copyOf(events), parts);
+      for (Iterator<Sent> all = sent.iterator(); sender == null && all.hasNext(); ) {
+        Sent one = all.next();
+        if (one.name.equals(event.name()) && one.payload.equals(event.payload())) {
+          sender = one.received;
+          all.remove();
+        }
+      }
+    }
+    if (sender != null) {
+      sender.complete(received);
+    }
+  }
+
+  /**
+   * Returns an event that is about to be sent, when it has come back; fails after 5 s. To be called
+   * before it is sent.
+   */
+  CompletableFuture<Received> expect(String name, Payload payload) {
+    Sent one = new Sent(name, payload, new CompletableFuture<>());
+    synchronized (this) {
+      sent.add(one);
+    }
+    return one.received
+        .orTimeout(RETURN_SECONDS, TimeUnit.SECONDS)
+        .whenComplete((received, error) -> forget(one));
+  }
+
+  private synchronized void forget(Sent one) {
+    sent.remove(one);
+  }
+
+  /**
+   * Returns the events with a name, or all for {@code ""}, once they are others than those whose
+   * index the client knows.
+   */
+  CompletionStage<List<Received>> await(String name, BlockingQuery query) {
+    IndexedPart<List<Received>> now = data.read(name);
+    boolean isKnown = query.index() == index(named(name, now.data()));
+    return data.await(name, query.withIndex(isKnown ? now.index() : 0))
+        .thenApply(version -> named(name, version.data()));
+  }
+
+  /** Returns the index of a list, by which clients recognise its last event. */
+  static long index(List<Received> events) {
+    return events.isEmpty() ? 1 : events.get(events.size() - 1).index();
+  }
+
+  private static List<Received> named(String name, List<Received> events) {
+    return name.equals(ALL)
+        ? events
+        : events.stream().filter(one -> one.event().name().equals(name)).toList();
+  }
+
+  /** Ends the wait of all queries. */
+  @Override
+  public void close() {
+    data.close();
+  }
+}

@@ -1,0 +1,498 @@
+package io.github.serfhandler.network.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.catalog.Listing;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.network.api.filter.Filter;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.NotAllowedException;
+import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.service.definition.RegistrationBody;
+import io.github.serfhandler.service.definition.ServiceDefinitions;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.service.registry.ServiceState;
+import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.HttpServer;
+import io.github.serfhandler.util.http.RequestHandler;
+import io.github.serfhandler.util.http.Sender;
+import io.github.serfhandler.util.http.ServerRequest;
+import io.github.serfhandler.util.http.ServerResponse;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The endpoints of Consul's agent API with which the applications of this node register, report
+ * their state and take themselves out of service. Thread-safe.
+ *
+ * <p>Checks that run a program are rejected: every local user can send requests, and the program
+ * would run as the user of the service.
+ */
+public final class RegistrationApi implements AutoCloseable {
+  private static final String JSON = "application/json";
+  private static final String HASH = "X-Consul-ContentHash";
+  private static final int MAX_REPORT = 200;
+  private static final int MAX_REPORTS = 100;
+  private static final int MAX_QUOTED = 300;
+
+  private static final JsonValue NO_HEALTH =
+      JsonValue.parse("{\"AggregatedStatus\":\"critical\",\"Service\":null,\"Checks\":null}");
+
+  /** How often a request looks whether the service for which it waits has changed. */
+  private static final long LOOK_NANOS = Duration.ofSeconds(1).toNanos();
+
+  /** What the log has said of registrations. */
+  private final Set<String> reported = ConcurrentHashMap.newKeySet();
+
+  private final LocalServices services;
+  private final OpenAccess openAccess;
+  private final LocalResponses answers;
+  private final HostNames names;
+  private final System.Logger log;
+
+  /**
+   * Creates the API.
+   *
+   * @param snapshot returns the newest one; null before the first
+   */
+  public RegistrationApi(LocalServices services, Supplier<@Nullable Snapshot> snapshot) {
+    this(
+        services,
+        snapshot,
+        new NodeAddresses(),
+        InetAddress::getByName,
+        System.getLogger("io.github.serfhandler.health"));
+  }
+
+  RegistrationApi(
+      LocalServices services,
+      Supplier<@Nullable Snapshot> snapshot,
+      NodeAddresses addresses,
+      HostNames.Resolver resolver,
+      System.Logger log) {
+    this.services = services;
+    this.log = log;
+    this.openAccess = new OpenAccess(services, snapshot, addresses);
+    this.answers = new LocalResponses(services, snapshot);
+    this.names = new HostNames(services, snapshot, openAccess, resolver);
+  }
+
+  /** Adds the endpoints to a server. Only programs of this machine can change something. */
+  public void addTo(HttpServer server) {
+    services.registrar().forgetOwners(server.hasSocket(), server.requiresToken());
+    names.follow();
+    addChangesTo(server::route);
+    server.route(
+        "GET",
+        "/v1/agent/services",
+        request -> json(answers.services(Filter.of(request, ResponseFields.LOCAL_SERVICE))));
+    server.route(
+        "GET",
+        "/v1/agent/checks",
+        request ->
+            json(
+                answers.checks(
+                    Filter.of(request, ResponseFields.LOCAL_CHECK), request.sender().allowed())));
+    server.route("GET", "/v1/agent/service/", checked(this::service));
+    server.route("GET", "/v1/agent/health/service/id/", this::healthOfId);
+    server.route("GET", "/v1/agent/health/service/name/", this::healthOfName);
+  }
+
+  /** What takes endpoints, as a server does. */
+  public interface Routes {
+    /** See {@link HttpServer#route}. */
+    void route(String method, String path, RequestHandler handler);
+  }
+
+  /** Adds the endpoints that change something. */
+  public void addChangesTo(Routes server) {
+    server.route("PUT", "/v1/agent/service/register", checked(this::register));
+    server.route("PUT", "/v1/agent/service/deregister/", change(this::deregister));
+    server.route("PUT", "/v1/agent/service/maintenance/", change(this::maintainService));
+    server.route("PUT", "/v1/agent/maintenance", change(this::maintainNode));
+    server.route("PUT", "/v1/agent/check/register", change(this::registerCheck));
+    server.route("PUT", "/v1/agent/check/deregister/", change(this::removeCheck));
+    server.route("PUT", "/v1/agent/check/pass/", report(HealthStatus.PASSING));
+    server.route("PUT", "/v1/agent/check/warn/", report(HealthStatus.WARNING));
+    server.route("PUT", "/v1/agent/check/fail/", report(HealthStatus.CRITICAL));
+    server.route("PUT", "/v1/agent/check/update/", change(this::update));
+  }
+
+  /** The server listens, so that services can report from now on. */
+  public void opened() {
+    services.registrar().takeReports();
+  }
+
+  /** A request that changes something and needs no answer but its status. */
+  private interface Change {
+    void apply(ServerRequest request);
+  }
+
+  private RequestHandler change(Change change) {
+    return checked(
+        request -> {
+          requireLocal(request);
+          synchronized (openAccess) { // What it allows must still be so when it happens.
+            change.apply(request);
+          }
+          return done().now();
+        });
+  }
+
+  private static void requireLocal(ServerRequest request) {
+    if (!request.client().isLoopbackAddress()) {
+      throw new HttpException(
+          403,
+          "only programs of this machine can register; use its loopback address or api.socket");
+    }
+  }
+
+  private static RequestHandler checked(RequestHandler handler) {
+    return request -> withHttpErrors(() -> handler.handle(request));
+  }
+
+  /** Runs an action, and gives each expected failure its HTTP status and its own message. */
+  private static <T> T withHttpErrors(Supplier<T> action) {
+    try {
+      return action.get();
+    } catch (NotAllowedException e) {
+      throw new HttpException(403, String.valueOf(e.getMessage()));
+    } catch (IllegalArgumentException e) {
+      throw new HttpException(400, String.valueOf(e.getMessage()));
+    } catch (StoreException e) {
+      throw new HttpException(500, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static ServerResponse done() {
+    return ServerResponse.of(JSON, new byte[0]);
+  }
+
+  /** Returns the path from this part on, which may contain slashes. */
+  private static String rest(ServerRequest request, int part) {
+    return request.path().split("/", part + 1)[part];
+  }
+
+  /** Returns the ID in the path of a change. */
+  private static String id(ServerRequest request, String what) {
+    String id = rest(request, 5);
+    if (id.isEmpty()) {
+      throw new HttpException(400, "Missing %s ID; add it to the path".formatted(what));
+    }
+    return id;
+  }
+
+  /** Clients register again when they read Consul's words. */
+  private HttpException unknownService(int status, String id) {
+    String ids =
+        services.services().stream()
+            .map(ServiceState::service)
+            .filter(service -> service.registeredName().equals(id))
+            .map(service -> SafeText.quote(service.id()))
+            .collect(Collectors.joining(" or "));
+    String hint =
+        ids.isEmpty()
+            ? answers.otherNode(id).map(node -> " Send the request to " + node + ".").orElse("")
+            : " Use the ID " + ids + ".";
+    return new HttpException(
+        status,
+        "Unknown service ID %s. Ensure that the service ID is passed, not the service name.%s"
+            .formatted(quote(id), hint));
+  }
+
+  /**
+   * Clients register again when they read Consul's words: some those of before its version 1.11.
+   */
+  private static HttpException unknownCheck(String id) {
+    return new HttpException(
+        404,
+        "Unknown check ID %1$s. Ensure that the check ID is passed, not the check name. CheckID %1$s does not have associated TTL"
+            .formatted(quote(id)));
+  }
+
+  /** Not shortened, as clients look for the text with their ID. */
+  private static String quote(String id) {
+    return SafeText.quote(id, MAX_QUOTED);
+  }
+
+  private CompletionStage<ServerResponse> register(ServerRequest request) {
+    requireLocal(request);
+    // Parsed twice: while the request waits, parsed JSON could take many times its size.
+    String host = RegistrationBody.of(request.body()).text("Address");
+    String product = request.parameter("dc").orElse("");
+    boolean isReplacing = CatalogQuery.flag(request, "replace-existing-checks");
+    return names
+        .place(host, by(request))
+        .thenApply(
+            place ->
+                withHttpErrors(
+                    () -> {
+                      RegistrationBody body = RegistrationBody.of(request.body());
+                      register(request.sender(), body, product, place, isReplacing);
+                      reportUnknown(request, /* isCheck= */ false);
+                      names.follow();
+                      return done();
+                    }));
+  }
+
+  private void register(
+      Sender sender,
+      RegistrationBody body,
+      String product,
+      HostNames.Place place,
+      boolean isReplacing) {
+    synchronized (openAccess) {
+      LocalService registered = body.service(product, place.address());
+      if (!place.isKnown()) {
+        registered = atLastAddress(body, registered);
+      }
+      LocalService service =
+          isReplacing
+              ? registered
+              : services.registrar().withSeparateChecks(registered, owner(sender));
+      if (!sender.allowed()) {
+        openAccess.requireOwn(service);
+      }
+      services.registrar().register(service, owner(sender));
+      if (service.details().isUnresolved()) {
+        warnOnce(
+            "%s is announced when its Address %s can be resolved"
+                .formatted(
+                    SafeText.quote(service.registeredName()),
+                    SafeText.quote(service.details().address())));
+      }
+      if (!service.registeredName().equals(service.name())) {
+        warnOnce(
+            "%s has the name %s in files, tags and commands, which need 1 to 63 of A-Z a-z 0-9 . _ -"
+                .formatted(SafeText.quote(service.registeredName()), service.name()));
+      }
+    }
+  }
+
+  /** Returns a service whose host name cannot be resolved now, at the last address of that name. */
+  private LocalService atLastAddress(RegistrationBody body, LocalService service) {
+    return services
+        .service(service.id())
+        .map(ServiceState::service)
+        .filter(
+            old ->
+                old.details().address().equals(service.details().address())
+                    && !old.details().isUnresolved())
+        .map(old -> body.service(service.product(), old.addr()))
+        .orElseGet(service::unresolved);
+  }
+
+  /**
+   * Clients may send more than counts here, so this is no reason to reject a registration. Said
+   * once: many register again every few seconds.
+   */
+  private void reportUnknown(ServerRequest request, boolean isCheck) {
+    JsonObject registration = JsonValue.parse(request.body()).asObject();
+    List<String> unknown = ServiceDefinitions.unknownKeys(registration, isCheck);
+    if (!unknown.isEmpty()) {
+      String found =
+          SafeText.quote(RegistrationBody.of(request.body()).text("Name"))
+              + " has unknown members, which have no effect: "
+              + SafeText.shorten(SafeText.escape(String.join(", ", unknown)), MAX_REPORT);
+      warnOnce(found);
+    }
+  }
+
+  private void warnOnce(String found) {
+    if (reported.size() < MAX_REPORTS && reported.add(found)) {
+      log.log(Level.WARNING, "the registration of " + found);
+    }
+  }
+
+  private void deregister(ServerRequest request) {
+    String id = id(request, "service");
+    if (!services.registrar().deregister(answers.registeredId(id), by(request))) {
+      throw unknownService(404, id);
+    }
+  }
+
+  private void removeCheck(ServerRequest request) {
+    String id = id(request, "check");
+    if (!services.registrar().removeCheck(id, by(request))) {
+      throw unknownCheck(id);
+    }
+  }
+
+  private void registerCheck(ServerRequest request) {
+    RegistrationBody body = RegistrationBody.of(request.body());
+    String service = answers.registeredId(body.text("ServiceID"));
+    if (!service.isEmpty() && services.service(service).isEmpty()) {
+      throw new HttpException(
+          400,
+          "ServiceID %s does not exist. %s"
+              .formatted(quote(service), unknownService(400, service).getMessage()));
+    }
+    String name = body.text("Name");
+    services
+        .registrar()
+        .addCheck(
+            service, body.check(name.isEmpty() ? "service:" + service : name, name), by(request));
+    reportUnknown(request, /* isCheck= */ true);
+  }
+
+  private RequestHandler report(HealthStatus status) {
+    return change(request -> report(request, status, request.parameter("note").orElse("")));
+  }
+
+  private void report(ServerRequest request, HealthStatus status, String output) {
+    String id = id(request, "check");
+    if (!services.registrar().report(id, status, output, by(request))) {
+      throw unknownCheck(id);
+    }
+  }
+
+  private void update(ServerRequest request) {
+    RegistrationBody body = RegistrationBody.of(request.body());
+    report(request, body.status(), body.text("Output"));
+  }
+
+  private void maintainService(ServerRequest request) {
+    boolean enabled = isEnabled(request);
+    String id = find(id(request, "service")).service().id();
+    services.drainer().maintain(id, enabled, request.parameter("reason").orElse(""), by(request));
+  }
+
+  private void maintainNode(ServerRequest request) {
+    boolean enabled = isEnabled(request);
+    if (!request.sender().allowed()) {
+      openAccess.requireOnlyApplications(by(request));
+      services.drainer().drainEach(enabled, request.parameter("reason").orElse(""), by(request));
+    } else {
+      drain(LocalServices.ALL, enabled, request);
+      if (!enabled) {
+        services.drainer().undrain(LocalServices.APPLICATIONS, by(request));
+      }
+    }
+  }
+
+  private static boolean isEnabled(ServerRequest request) {
+    String enable = request.parameter("enable").orElse("");
+    if (enable.isEmpty()) {
+      throw new HttpException(400, "Missing value for enable; add ?enable=true or ?enable=false");
+    }
+    return CatalogQuery.flag(request, "enable");
+  }
+
+  private void drain(String service, boolean enabled, ServerRequest request) {
+    if (enabled) {
+      services.drainer().drain(service, request.parameter("reason").orElse(""), by(request));
+    } else {
+      services.drainer().undrain(service, by(request));
+    }
+  }
+
+  private static Owner by(ServerRequest request) {
+    return owner(request.sender());
+  }
+
+  private static Owner owner(Sender sender) {
+    return new Owner(sender.allowed(), sender.user());
+  }
+
+  private ServiceState find(String id) {
+    return services.service(answers.registeredId(id)).orElseThrow(() -> unknownService(404, id));
+  }
+
+  /** Answers at once, or when a service has another hash than the one in the request. */
+  private CompletionStage<ServerResponse> service(ServerRequest request) {
+    String known = request.parameter("hash").orElse("");
+    BlockingQuery query = BlockingQuery.of(request);
+    ServerResponse now = currentService(request);
+    if (!known.equals(now.headers().get(HASH))) {
+      return now.now();
+    }
+    CompletableFuture<Boolean> wait = query.start(query.max());
+    return changedService(request, known, wait)
+        .whenComplete((answer, error) -> wait.complete(true));
+  }
+
+  private CompletableFuture<ServerResponse> changedService(
+      ServerRequest request, String known, CompletableFuture<Boolean> wait) {
+    return wait.copy()
+        .completeOnTimeout(true, LOOK_NANOS, TimeUnit.NANOSECONDS)
+        .thenComposeAsync(
+            unused -> {
+              ServerResponse now = currentService(request);
+              return wait.isDone() || !known.equals(now.headers().get(HASH))
+                  ? CompletableFuture.completedFuture(now)
+                  : changedService(request, known, wait);
+            });
+  }
+
+  private ServerResponse currentService(ServerRequest request) {
+    JsonObject service = answers.serviceWithHash(find(rest(request, 4)));
+    return new ServerResponse(
+        200,
+        JSON,
+        Map.of(HASH, service.required("ContentHash").asText()),
+        service.compact().getBytes(UTF_8));
+  }
+
+  private CompletionStage<ServerResponse> healthOfId(ServerRequest request) {
+    String id = answers.registeredId(rest(request, 6));
+    List<JsonObject> found =
+        answers.health(services.service(id).stream().toList(), request.sender().allowed());
+    return health(request, found, found.isEmpty() ? NO_HEALTH : found.get(0));
+  }
+
+  private CompletionStage<ServerResponse> healthOfName(ServerRequest request) {
+    String name = NameRules.legalFor(rest(request, 6));
+    List<ServiceState> states =
+        services.services().stream()
+            .filter(state -> state.service().name().equalsIgnoreCase(name))
+            .toList();
+    List<JsonObject> found = answers.health(states, request.sender().allowed());
+    return health(request, found, JsonArray.of(found));
+  }
+
+  /** Answers with the worst status of some services, for load balancers as the status of HTTP. */
+  private static CompletionStage<ServerResponse> health(
+      ServerRequest request, List<JsonObject> found, JsonValue all) {
+    String word =
+        found.isEmpty()
+            ? Listing.Check.CRITICAL
+            : LocalResponses.worst(
+                found.stream().map(one -> one.required("AggregatedStatus").asText()));
+    int status =
+        switch (word) {
+          case Listing.Check.PASSING -> 200;
+          case Listing.Check.WARNING -> 429;
+          default -> found.isEmpty() ? 404 : 503;
+        };
+    return request.parameter("format").orElse("").equals("text")
+        ? new ServerResponse(status, "text/plain", Map.of(), word.getBytes(UTF_8)).now()
+        : new ServerResponse(status, JSON, Map.of(), all.compact().getBytes(UTF_8)).now();
+  }
+
+  private static CompletionStage<ServerResponse> json(JsonValue value) {
+    return ServerResponse.of(JSON, value.compact().getBytes(UTF_8)).now();
+  }
+
+  @Override
+  public void close() {
+    names.close();
+  }
+}

@@ -1,0 +1,284 @@
+package io.github.serfhandler.network.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.catalog.InstanceMetadata.TaggedAddress;
+import io.github.serfhandler.catalog.InstanceMetadata.Weights;
+import io.github.serfhandler.catalog.Listing.Check;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.network.api.Datacenter.CheckEntry;
+import io.github.serfhandler.network.api.Datacenter.NodeEntry;
+import io.github.serfhandler.network.api.Datacenter.ServiceEntry;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Utf8Buffer;
+import java.net.InetAddress;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes nodes, services and checks as the JSON of Consul's API: those of the catalog, and those
+ * that {@link LocalResponses} has of this node. Stateless.
+ */
+public final class ResponseWriter {
+  /** The end of a node, service or check. Clients with strict types need these members. */
+  private static final String INDEXES = ",\"CreateIndex\":0,\"ModifyIndex\":0}";
+
+  private static final String NO_PROXY = "{\"MeshGateway\":{},\"Expose\":{}}";
+
+  /**
+   * What an answer shows of a service. Immutable.
+   *
+   * @param address of a service of this node also a host name, or empty
+   * @param unused the members of its registration that change nothing
+   */
+  record ShownService(
+      String id,
+      String name,
+      List<String> tags,
+      String address,
+      int port,
+      Map<String, String> meta,
+      Map<String, TaggedAddress> taggedAddresses,
+      Weights weights,
+      JsonObject unused) {
+    static ShownService of(ServiceEntry entry) {
+      return new ShownService(
+          entry.id(),
+          entry.service(),
+          entry.metadata().labels().tags(),
+          Addresses.text(entry.instance().addr()),
+          entry.instance().port(),
+          entry.metadata().labels().meta(),
+          entry.taggedAddresses(),
+          entry.weights(),
+          entry.unused());
+    }
+
+    boolean hasTagOverride() {
+      return unused.member("EnableTagOverride").isPresent();
+    }
+  }
+
+  /** What an answer shows of a check; one of the node has no service. Immutable. */
+  record ShownCheck(
+      String node, Check check, String serviceId, String serviceName, List<String> serviceTags) {
+    static ShownCheck of(CheckEntry entry) {
+      return new ShownCheck(
+          entry.node().name(),
+          entry.check(),
+          entry.serviceId(),
+          entry.serviceName(),
+          entry.serviceTags());
+    }
+  }
+
+  private ResponseWriter() {}
+
+  /** Returns the text that a writer appends, in UTF-8. */
+  public static byte[] bytes(Consumer<Utf8Buffer> writer) {
+    Utf8Buffer out = new Utf8Buffer();
+    writer.accept(out);
+    return out.toByteArray();
+  }
+
+  /** Writes a list. */
+  static <T> void list(Utf8Buffer out, Collection<T> elements, Consumer<T> writer) {
+    char before = '[';
+    for (T element : elements) {
+      out.ascii(before);
+      writer.accept(element);
+      before = ',';
+    }
+    out.ascii(before == '[' ? "[]" : "]");
+  }
+
+  /** Writes a list of texts. */
+  public static void texts(Utf8Buffer out, Collection<String> texts) {
+    list(out, texts, out::quoted);
+  }
+
+  /** Writes an object. */
+  static <T> void object(Utf8Buffer out, Map<String, T> members, Consumer<T> writer) {
+    char before = '{';
+    for (Map.Entry<String, T> member : members.entrySet()) {
+      out.ascii(before).quoted(member.getKey()).ascii(':');
+      writer.accept(member.getValue());
+      before = ',';
+    }
+    out.ascii(before == '{' ? "{}" : "}");
+  }
+
+  /** Writes the names of services with their tags. */
+  static void services(Utf8Buffer out, Map<String, Set<String>> services) {
+    object(out, services, tags -> texts(out, tags));
+  }
+
+  /** Writes a node with services that it runs, by ID. */
+  static void nodeWithServices(
+      Utf8Buffer out, Datacenter datacenter, NodeEntry node, List<ServiceEntry> services) {
+    out.ascii("{\"Node\":");
+    node(out, datacenter, node);
+    out.ascii(",\"Services\":");
+    Map<String, ServiceEntry> byId = new LinkedHashMap<>();
+    services.forEach(entry -> byId.put(entry.id(), entry));
+    object(out, byId, entry -> service(out, ShownService.of(entry)));
+    out.ascii('}');
+  }
+
+  /** Writes a node with a list of services that it runs. */
+  static void nodeWithServiceList(
+      Utf8Buffer out, Datacenter datacenter, NodeEntry node, List<ServiceEntry> services) {
+    out.ascii("{\"Node\":");
+    node(out, datacenter, node);
+    out.ascii(",\"Services\":");
+    list(out, services, entry -> service(out, ShownService.of(entry)));
+    out.ascii('}');
+  }
+
+  /** Writes a node. */
+  static void node(Utf8Buffer out, Datacenter datacenter, NodeEntry node) {
+    out.ascii('{');
+    nodeFields(out, datacenter, node);
+    out.ascii(",\"Meta\":");
+    object(out, node.meta(), out::quoted);
+    out.ascii(INDEXES);
+  }
+
+  private static void nodeFields(Utf8Buffer out, Datacenter datacenter, NodeEntry node) {
+    out.ascii("\"ID\":\"").ascii(node.id()).ascii("\",\"Node\":").quoted(node.name());
+    out.ascii(",\"Address\":\"");
+    address(out, node.addr());
+    out.ascii("\",\"Datacenter\":").quoted(datacenter.name());
+    object(out.ascii(",\"TaggedAddresses\":"), node.taggedAddresses(), out::quoted);
+  }
+
+  private static void address(Utf8Buffer out, @Nullable InetAddress address) {
+    if (address != null) {
+      out.address(address);
+    }
+  }
+
+  /** Writes an instance as {@code /v1/catalog/service} shows it. */
+  static void catalogService(Utf8Buffer out, Datacenter datacenter, ServiceEntry entry) {
+    out.ascii('{');
+    nodeFields(out, datacenter, entry.node());
+    out.ascii(",\"NodeMeta\":");
+    object(out, entry.node().meta(), out::quoted);
+    out.ascii(",\"ServiceID\":").quoted(entry.id());
+    out.ascii(",\"ServiceName\":").quoted(entry.service());
+    out.ascii(",\"ServiceAddress\":\"").address(entry.instance().addr());
+    out.ascii("\",\"ServicePort\":").number(entry.instance().port());
+    texts(out.ascii(",\"ServiceTags\":"), entry.metadata().labels().tags());
+    object(out.ascii(",\"ServiceMeta\":"), entry.metadata().labels().meta(), out::quoted);
+    taggedAddresses(out, ",\"ServiceTaggedAddresses\":", entry.taggedAddresses());
+    weights(out.ascii(",\"ServiceWeights\":"), entry.weights());
+    out.ascii(",\"ServiceKind\":\"\"");
+    unused(out, "Service", entry.unused());
+  }
+
+  /** Writes an instance with its node and checks. */
+  static void healthService(Utf8Buffer out, Datacenter datacenter, ServiceEntry entry) {
+    out.ascii("{\"Node\":");
+    node(out, datacenter, entry.node());
+    out.ascii(",\"Service\":");
+    service(out, ShownService.of(entry));
+    list(
+        out.ascii(",\"Checks\":"),
+        CheckEntry.allOf(entry),
+        check -> check(out, ShownCheck.of(check)));
+    out.ascii('}');
+  }
+
+  /** Writes a service. */
+  static void service(Utf8Buffer out, ShownService service) {
+    out.ascii("{\"ID\":").quoted(service.id()).ascii(",\"Service\":").quoted(service.name());
+    texts(out.ascii(",\"Tags\":"), service.tags());
+    out.ascii(",\"Address\":").quoted(service.address()).ascii(",\"Port\":").number(service.port());
+    object(out.ascii(",\"Meta\":"), service.meta(), out::quoted);
+    taggedAddresses(out, ",\"TaggedAddresses\":", service.taggedAddresses());
+    weights(out.ascii(",\"Weights\":"), service.weights());
+    unused(out, "", service.unused());
+  }
+
+  /** Ends a service with the members that change nothing. */
+  private static void unused(Utf8Buffer out, String prefix, JsonObject unused) {
+    out.ascii(",\"").ascii(prefix).ascii("Proxy\":").ascii(NO_PROXY);
+    out.ascii(",\"").ascii(prefix).ascii("Connect\":{}");
+    if (unused.member("EnableTagOverride").isEmpty()) {
+      out.ascii(",\"").ascii(prefix).ascii("EnableTagOverride\":false");
+    }
+    unused
+        .members()
+        .forEach(
+            (name, value) ->
+                out.ascii(',')
+                    .quoted(prefix + name)
+                    .ascii(':')
+                    .raw(value.compact().getBytes(UTF_8)));
+    out.ascii(INDEXES);
+  }
+
+  private static void weights(Utf8Buffer out, Weights weights) {
+    out.ascii("{\"Passing\":").number(weights.passing());
+    out.ascii(",\"Warning\":").number(weights.warning()).ascii('}');
+  }
+
+  /** Writes the other places where an instance can be reached, if it has some. */
+  private static void taggedAddresses(
+      Utf8Buffer out, String name, Map<String, TaggedAddress> places) {
+    if (!places.isEmpty()) {
+      object(
+          out.ascii(name),
+          places,
+          place -> {
+            out.ascii("{\"Address\":").quoted(place.address());
+            out.ascii(",\"Port\":").number(place.port()).ascii('}');
+          });
+    }
+  }
+
+  /** Writes a check. */
+  static void check(Utf8Buffer out, ShownCheck entry) {
+    Check check = entry.check();
+    out.ascii("{\"Node\":").quoted(entry.node()).ascii(",\"CheckID\":").quoted(check.id());
+    out.ascii(",\"Name\":").quoted(check.name()).ascii(",\"Status\":").quoted(check.status());
+    out.ascii(",\"Notes\":").quoted(check.notes()).ascii(",\"Output\":").quoted(check.output());
+    out.ascii(",\"ServiceID\":").quoted(entry.serviceId());
+    out.ascii(",\"ServiceName\":").quoted(entry.serviceName()).ascii(",\"ServiceTags\":");
+    texts(out, entry.serviceTags());
+    out.ascii(",\"Type\":").quoted(check.type()).ascii(",\"Definition\":{}").ascii(INDEXES);
+  }
+
+  /**
+   * Writes a member with Consul's number for its status. Some clients need the versions of the
+   * protocols, which serf-handler does not read.
+   */
+  static void member(Utf8Buffer out, Member member) {
+    out.ascii("{\"Name\":").quoted(member.name()).ascii(",\"Addr\":\"");
+    address(out, member.addr());
+    out.ascii("\",\"Port\":").number(member.port()).ascii(",\"Tags\":");
+    object(out, new TreeMap<>(member.tags()), out::quoted);
+    out.ascii(",\"Status\":").number(status(member.status()));
+    out.ascii(",\"ProtocolMin\":0,\"ProtocolMax\":0,\"ProtocolCur\":0");
+    out.ascii(",\"DelegateMin\":0,\"DelegateMax\":0,\"DelegateCur\":0}");
+  }
+
+  /** Returns Consul's number for a status. */
+  static int status(MemberStatus status) {
+    return switch (status) {
+      case NONE -> 0;
+      case ALIVE -> 1;
+      case LEAVING -> 2;
+      case LEFT -> 3;
+      case FAILED -> 4;
+    };
+  }
+}

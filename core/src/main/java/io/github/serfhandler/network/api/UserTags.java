@@ -1,0 +1,41 @@
+package io.github.serfhandler.network.api;
+
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.service.tags.ServiceTags;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** The tags of nodes that people have set, without those of serf-handler. Stateless. */
+public final class UserTags {
+  /** The tags that serf-handler uses, and the ends of those that describe services. */
+  private static final Set<String> OWN =
+      Set.of(
+          ServiceTags.SVC,
+          ServiceTags.PRODUCTS,
+          ServiceTags.DOWN,
+          ServiceTags.STARTING,
+          Node.RECORD,
+          Publisher.PEER_TAG);
+
+  private static final Set<String> OWN_ENDS =
+      Set.of("service_type", "service_port", "weight", "check", "addr");
+
+  private UserTags() {}
+
+  /** Returns the tags of a node that serf-handler does not use itself, in order. */
+  public static Map<String, String> of(Node node) {
+    Map<String, String> found = null;
+    for (Map.Entry<String, String> tag : node.tags().entrySet()) {
+      int dot = tag.getKey().lastIndexOf('.');
+      boolean isOwn =
+          dot < 0 ? OWN.contains(tag.getKey()) : OWN_ENDS.contains(tag.getKey().substring(dot + 1));
+      if (!isOwn) {
+        found = found == null ? new TreeMap<>() : found;
+        found.put(tag.getKey(), tag.getValue());
+      }
+    }
+    return found == null ? Map.of() : found;
+  }
+}

@@ -1,0 +1,332 @@
+package io.github.serfhandler.network.api.filter;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.network.api.filter.FilterFields.Comparison;
+import io.github.serfhandler.network.api.filter.FilterFields.Operator;
+import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.ServerRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+
+/**
+ * The parser of Consul's filter language: {@code Service.Meta.env == prod and not (Node.Meta["x y"]
+ * is empty or v1 in Service.Tags)}. Used for one expression.
+ *
+ * <pre>
+ * or    = and { "or" and }                 and   = not { "and" not }
+ * not   = "not" not | "(" or ")" | match
+ * match = field ("==" | "!=" | ["not"] "contains" | ["not"] "matches") value
+ *       | field "is" ["not"] "empty"
+ *       | value ["not"] "in" field
+ * field = name { "." name | "[" text "]" }
+ * value = text or letters, digits and _ / - . :
+ * text  = "…" with escapes as in Go | `…`
+ * </pre>
+ *
+ * <p>Unlike Consul, it accepts hyphens in names, and host names and addresses without quotes.
+ *
+ * @param <T> what is filtered
+ */
+public final class Filter<T> {
+  /** Requests with longer headers do not get here anyway. */
+  static final int MAX_LENGTH = 4096;
+
+  /** The maximum number of brackets and {@code not} in each other. */
+  static final int MAX_DEPTH = 50;
+
+  private static final int END = -1;
+
+  private final String text;
+  private final FilterFields<T> fields;
+  private final String datacenter;
+  private final AtomicInteger steps = new AtomicInteger();
+  private int next;
+  private int depth;
+
+  /**
+   * A word or text in an expression.
+   *
+   * @param start where it begins
+   * @param path its parts, if it can be the name of a field; otherwise empty
+   * @param value what it stands for as a value
+   */
+  private record Operand(int start, List<String> path, String value) {}
+
+  private Filter(String text, FilterFields<T> fields, String datacenter) {
+    this.datacenter = datacenter;
+    this.text = text;
+    this.fields = fields;
+  }
+
+  /**
+   * Returns the filter of a request; without one, everything matches. It can be used by one thread.
+   *
+   * @throws HttpException with the position and what was expected there, if it is invalid
+   */
+  public static <T> Predicate<T> of(ServerRequest request, FilterFields<T> fields) {
+    return of(request, fields, "");
+  }
+
+  /** Returns the filter of a request for the elements of a datacenter. */
+  public static <T> Predicate<T> of(
+      ServerRequest request, FilterFields<T> fields, String datacenter) {
+    String text = request.parameter("filter").orElse("");
+    return text.isBlank() ? element -> true : parse(text, fields, datacenter);
+  }
+
+  /** The same for the text of a filter. */
+  static <T> Predicate<T> parse(String text, FilterFields<T> fields, String datacenter) {
+    if (text.length() > MAX_LENGTH) {
+      throw new HttpException(
+          400,
+          "invalid filter: it has %d characters, at most %d are possible"
+              .formatted(text.length(), MAX_LENGTH));
+    }
+    Filter<T> parser = new Filter<>(text, fields, datacenter);
+    Predicate<T> all = parser.or();
+    if (parser.peek() != END) {
+      throw parser.expected("\"and\", \"or\" or the end");
+    }
+    return all;
+  }
+
+  private Predicate<T> or() {
+    List<Predicate<T>> parts = new ArrayList<>();
+    do {
+      parts.add(and());
+    } while (skip("or"));
+    // Not a chain of predicates: a long one would need much of the stack.
+    return parts.size() == 1
+        ? parts.get(0)
+        : element -> {
+          for (Predicate<T> part : parts) {
+            if (part.test(element)) {
+              return true;
+            }
+          }
+          return false;
+        };
+  }
+
+  private Predicate<T> and() {
+    List<Predicate<T>> parts = new ArrayList<>();
+    do {
+      parts.add(not());
+    } while (skip("and"));
+    return parts.size() == 1
+        ? parts.get(0)
+        : element -> {
+          for (Predicate<T> part : parts) {
+            if (!part.test(element)) {
+              return false;
+            }
+          }
+          return true;
+        };
+  }
+
+  private Predicate<T> not() {
+    if (++depth > MAX_DEPTH) {
+      throw error(next, "it has more than " + MAX_DEPTH + " brackets or \"not\" in each other");
+    }
+    Predicate<T> inner;
+    if (skip("not")) {
+      inner = not().negate();
+    } else if (skip('(')) {
+      inner = or();
+      if (!skip(')')) {
+        throw expected("\")\"");
+      }
+    } else {
+      inner = match();
+    }
+    depth--;
+    return inner;
+  }
+
+  private Predicate<T> match() {
+    Operand left = operand("a field");
+    if (skip('=', '=')) {
+      return test(left, Operator.EQUALS, false, value());
+    } else if (skip('!', '=')) {
+      return test(left, Operator.EQUALS, true, value());
+    } else if (skip("is")) {
+      boolean negated = skip("not");
+      if (!skip("empty")) {
+        throw expected(negated ? "\"empty\"" : "\"empty\" or \"not empty\"");
+      }
+      return test(left, Operator.IS_EMPTY, negated, "");
+    }
+    boolean negated = skip("not");
+    if (skip("in")) {
+      return test(operand("a field"), Operator.CONTAINS, negated, left.value());
+    } else if (skip("contains")) {
+      return test(left, Operator.CONTAINS, negated, value());
+    } else if (skip("matches")) {
+      return test(left, Operator.MATCHES, negated, value());
+    }
+    if (left.path().isEmpty() && peek() == END && !negated) {
+      throw error(left.start(), "expected a comparison; leave out quotes around the whole filter");
+    }
+    throw expected(
+        negated
+            ? "\"in\", \"contains\" or \"matches\""
+            : "==, !=, \"in\", \"contains\", \"matches\" or \"is empty\"");
+  }
+
+  private Predicate<T> test(Operand field, Operator operator, boolean negated, String value) {
+    if (field.path().isEmpty()) {
+      throw error(field.start(), "expected the name of a field, as " + fields.names());
+    }
+    try {
+      return fields.test(field.path(), new Comparison(operator, negated, value, steps, datacenter));
+    } catch (IllegalArgumentException e) {
+      throw error(field.start(), String.valueOf(e.getMessage()));
+    }
+  }
+
+  private String value() {
+    return operand("a value").value();
+  }
+
+  private Operand operand(String what) {
+    int first = peek();
+    int start = next;
+    if (first == '"' || first == '`') {
+      return new Operand(start, List.of(), quoted());
+    }
+    List<String> path = new ArrayList<>();
+    if (isLetter(first)) {
+      path.add(name());
+      while (at(next) == '.' || at(next) == '[') {
+        path.add(part());
+      }
+    } else if (first != '-' && !isDigit(first)) {
+      throw expected(what);
+    }
+    int end = next;
+    while (isNamePart(at(next)) || at(next) == '.' || at(next) == ':') {
+      next++;
+    }
+    if (at(next) != END && !isSpace(at(next)) && ")=!".indexOf(at(next)) < 0) {
+      throw error(next, "put a value with the character %s in quotes".formatted(found()));
+    }
+    return new Operand(start, next == end ? path : List.of(), text.substring(start, next));
+  }
+
+  /** Reads {@code .name} or {@code ["name"]}. */
+  private String part() {
+    if (at(next++) == '.') {
+      if (!isLetter(at(next)) && !isDigit(at(next))) {
+        throw expected("a name");
+      }
+      return name();
+    }
+    if (peek() != '"' && peek() != '`') {
+      throw expected("a name in quotes");
+    }
+    String name = quoted();
+    if (!skip(']')) {
+      throw expected("\"]\"");
+    }
+    return name;
+  }
+
+  private String name() {
+    int start = next;
+    while (isNamePart(at(next))) {
+      next++;
+    }
+    return text.substring(start, next);
+  }
+
+  private String quoted() {
+    int start = next;
+    char quote = text.charAt(next++);
+    StringBuilder value = new StringBuilder();
+    while (at(next) != quote) {
+      if (at(next) == END) {
+        throw error(start, "this quote has no end");
+      }
+      char c = text.charAt(next++);
+      value.append(c == '\\' && quote == '"' ? escaped() : c);
+    }
+    next++;
+    return value.toString();
+  }
+
+  private char escaped() {
+    int c = at(next++);
+    return switch (c) {
+      case '"', '\\', '\'' -> (char) c;
+      case 'n' -> '\n';
+      case 't' -> '\t';
+      case 'r' -> '\r';
+      default -> throw error(next - 2, "write a backslash as \\\\, or use `…`");
+    };
+  }
+
+  /** Skips white space and returns the next character. */
+  private int peek() {
+    while (isSpace(at(next))) {
+      next++;
+    }
+    return at(next);
+  }
+
+  private int at(int index) {
+    return index < text.length() ? text.charAt(index) : END;
+  }
+
+  private boolean skip(char symbol) {
+    boolean isNext = peek() == symbol;
+    next += isNext ? 1 : 0;
+    return isNext;
+  }
+
+  private boolean skip(char first, char second) {
+    boolean isNext = peek() == first && at(next + 1) == second;
+    next += isNext ? 2 : 0;
+    return isNext;
+  }
+
+  private boolean skip(String word) {
+    int unused = peek();
+    boolean isNext = text.startsWith(word, next) && !isNamePart(at(next + word.length()));
+    next += isNext ? word.length() : 0;
+    return isNext;
+  }
+
+  private static boolean isSpace(int c) {
+    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+  }
+
+  private static boolean isDigit(int c) {
+    return c >= '0' && c <= '9';
+  }
+
+  private static boolean isLetter(int c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+  }
+
+  private static boolean isNamePart(int c) {
+    return isLetter(c) || isDigit(c) || c == '_' || c == '/' || c == '-';
+  }
+
+  private HttpException expected(String what) {
+    int unused = peek();
+    return error(next, "expected " + what + ", found " + found());
+  }
+
+  private String found() {
+    return next >= text.length()
+        ? "the end"
+        : SafeText.quote(text.substring(next, text.offsetByCodePoints(next, 1)));
+  }
+
+  private static HttpException error(int position, String problem) {
+    return new HttpException(400, "invalid filter at character " + (position + 1) + ": " + problem);
+  }
+}

@@ -1,0 +1,318 @@
+package io.github.serfhandler.network.api.filter;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.util.http.HttpException;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a {@link Filter} can select of an object, by name, and how it compares it. Not changed after
+ * it was built, then thread-safe.
+ *
+ * <p>Of a list of objects, one that matches is enough: {@code Checks.Status != passing} means that
+ * some check does not pass. A missing entry of a map is empty and equals nothing.
+ *
+ * @param <T> the type of the object
+ */
+public final class FilterFields<T> {
+  /** How many characters the patterns of a filter may look at; some 0.1 s. Bad ones never end. */
+  private static final int MAX_PATTERN_STEPS = 10_000_000;
+
+  /** The comparisons, each of which can be negated. */
+  enum Operator {
+    EQUALS("=="),
+    CONTAINS("in"),
+    MATCHES("matches"),
+    IS_EMPTY("is empty");
+
+    private final String symbol;
+
+    Operator(String symbol) {
+      this.symbol = symbol;
+    }
+  }
+
+  /**
+   * A comparison with a value.
+   *
+   * @param value {@code ""} where it needs none
+   * @param steps counts what all patterns of the filter look at
+   * @param datacenter the one that has all elements
+   */
+  record Comparison(
+      Operator operator, boolean negated, String value, AtomicInteger steps, String datacenter) {
+    /** Returns a predicate that applies the negation. */
+    private <V extends @Nullable Object> Predicate<V> of(Predicate<V> comparison) {
+      return negated ? comparison.negate() : comparison;
+    }
+
+    private IllegalArgumentException unsupported(String kind) {
+      return new IllegalArgumentException(
+          "%s is not possible for a field that is %s".formatted(operator.symbol, kind));
+    }
+  }
+
+  /** A field, or what {@code rest} names in it, as something to compare. */
+  private interface Selectable<T> {
+    Predicate<T> test(List<String> rest, Comparison test);
+  }
+
+  private final Map<String, Selectable<T>> fields = new LinkedHashMap<>();
+
+  /** Returns the names of the fields. */
+  String names() {
+    return String.join(", ", fields.keySet());
+  }
+
+  /**
+   * Returns a test of the field with this path.
+   *
+   * @throws IllegalArgumentException if there is none, or it cannot be compared so
+   */
+  Predicate<T> test(List<String> path, Comparison test) {
+    Selectable<T> field = path.isEmpty() ? null : fields.get(path.get(0));
+    if (field == null) {
+      throw new IllegalArgumentException(
+          path.isEmpty()
+              ? "a field of it is missing; use one of " + names()
+              : "unknown field %s; use one of %s".formatted(SafeText.quote(path.get(0)), names()));
+    }
+    return field.test(path.subList(1, path.size()), test);
+  }
+
+  private FilterFields<T> add(String name, Selectable<T> field) {
+    fields.put(name, field);
+    return this;
+  }
+
+  private static void requireEnd(List<String> rest) {
+    if (!rest.isEmpty()) {
+      throw new IllegalArgumentException("the field has no part " + SafeText.quote(rest.get(0)));
+    }
+  }
+
+  /** Adds a text; {@code in} looks for a part of it. */
+  public FilterFields<T> text(String name, Function<T, String> getter) {
+    return add(
+        name,
+        (rest, test) -> {
+          requireEnd(rest);
+          Predicate<@Nullable String> matches = text(test);
+          return element -> matches.test(getter.apply(element));
+        });
+  }
+
+  /** Adds the name of the datacenter. */
+  public FilterFields<T> datacenter() {
+    return add(
+        "Datacenter",
+        (rest, test) -> {
+          requireEnd(rest);
+          boolean matches = text(test).test(test.datacenter());
+          return element -> matches;
+        });
+  }
+
+  /** Adds a truth value. */
+  public FilterFields<T> flag(String name, Predicate<T> getter) {
+    return add(
+        name,
+        (rest, test) -> {
+          requireEnd(rest);
+          if (test.operator() != Operator.EQUALS) {
+            throw test.unsupported("true or false");
+          }
+          boolean value = test.value().equalsIgnoreCase("true");
+          if (!value && !test.value().equalsIgnoreCase("false")) {
+            throw new IllegalArgumentException(
+                "expected true or false, found " + SafeText.quote(test.value()));
+          }
+          return test.of(element -> getter.test(element) == value);
+        });
+  }
+
+  /** Adds a whole number. */
+  public FilterFields<T> number(String name, ToLongFunction<T> getter) {
+    return add(
+        name,
+        (rest, test) -> {
+          requireEnd(rest);
+          if (test.operator() != Operator.EQUALS) {
+            throw test.unsupported("a number");
+          }
+          long value;
+          try {
+            value = Long.parseLong(test.value());
+          } catch (NumberFormatException e) {
+            throw new IllegalArgumentException(
+                "expected a number to compare it with, found " + SafeText.quote(test.value()));
+          }
+          return test.of(element -> getter.applyAsLong(element) == value);
+        });
+  }
+
+  /** Adds a list of texts; {@code in} looks for an element. */
+  public FilterFields<T> texts(String name, Function<T, ? extends Collection<String>> getter) {
+    return add(
+        name,
+        (rest, test) -> {
+          requireEnd(rest);
+          return switch (test.operator()) {
+            case CONTAINS -> test.of(element -> getter.apply(element).contains(test.value()));
+            case IS_EMPTY -> test.of(element -> getter.apply(element).isEmpty());
+            default -> throw test.unsupported("a list; use \"in\"");
+          };
+        });
+  }
+
+  /** Adds texts by name; {@code in} looks for a name. */
+  public FilterFields<T> map(String name, Function<T, Map<String, String>> getter) {
+    return add(
+        name,
+        (rest, test) -> {
+          if (rest.isEmpty()) {
+            return ofMap(getter, test);
+          }
+          requireEnd(rest.subList(1, rest.size()));
+          String key = rest.get(0);
+          Predicate<@Nullable String> matches = text(test);
+          return element -> matches.test(getter.apply(element).get(key));
+        });
+  }
+
+  /** Adds objects by name; {@code in} looks for a name. */
+  public <U> FilterFields<T> objects(
+      String name, Function<T, ? extends Map<String, U>> getter, FilterFields<U> parts) {
+    return add(
+        name,
+        (rest, test) -> {
+          if (rest.isEmpty()) {
+            return ofMap(getter, test);
+          }
+          String key = rest.get(0);
+          Predicate<U> matches = parts.test(rest.subList(1, rest.size()), test);
+          boolean ofMissing = (test.operator() == Operator.IS_EMPTY) != test.negated();
+          return element -> {
+            U part = getter.apply(element).get(key);
+            return part == null ? ofMissing : matches.test(part);
+          };
+        });
+  }
+
+  private static <T> Predicate<T> ofMap(
+      Function<T, ? extends Map<String, ?>> getter, Comparison test) {
+    return switch (test.operator()) {
+      case CONTAINS -> test.of(element -> getter.apply(element).containsKey(test.value()));
+      case IS_EMPTY -> test.of(element -> getter.apply(element).isEmpty());
+      default -> throw test.unsupported("a map; add the name of an entry");
+    };
+  }
+
+  /** Adds an object with fields of its own. */
+  public <U> FilterFields<T> object(String name, Function<T, U> getter, FilterFields<U> parts) {
+    return add(
+        name,
+        (rest, test) -> {
+          Predicate<U> matches = parts.test(rest, test);
+          return element -> matches.test(getter.apply(element));
+        });
+  }
+
+  /** The same for an object that is also comparable itself, by its name. */
+  public <U> FilterFields<T> object(
+      String name, Function<T, U> getter, FilterFields<U> parts, Function<U, String> text) {
+    return add(
+        name,
+        (rest, test) -> {
+          Predicate<U> matches = rest.isEmpty() ? named(text, text(test)) : parts.test(rest, test);
+          return element -> matches.test(getter.apply(element));
+        });
+  }
+
+  private static <U> Predicate<U> named(
+      Function<U, String> text, Predicate<@Nullable String> matches) {
+    return element -> matches.test(text.apply(element));
+  }
+
+  /** Adds a list of objects, of which one must match. */
+  public <U> FilterFields<T> anyOf(
+      String name, Function<T, List<U>> getter, FilterFields<U> parts) {
+    return add(
+        name,
+        (rest, test) -> {
+          if (rest.isEmpty() && test.operator() == Operator.IS_EMPTY) {
+            return test.of(element -> getter.apply(element).isEmpty());
+          }
+          Predicate<U> matches = parts.test(rest, test);
+          return element -> getter.apply(element).stream().anyMatch(matches);
+        });
+  }
+
+  /** Returns the test of a text; null is one that is missing. */
+  private static Predicate<@Nullable String> text(Comparison test) {
+    String value = test.value();
+    return switch (test.operator()) {
+      case EQUALS -> test.of(value::equals);
+      case CONTAINS -> test.of(text -> text != null && text.contains(value));
+      case IS_EMPTY -> test.of(text -> text == null || text.isEmpty());
+      case MATCHES -> test.of(pattern(value, test.steps()));
+    };
+  }
+
+  private static Predicate<@Nullable String> pattern(String value, AtomicInteger steps) {
+    Pattern pattern;
+    try {
+      pattern = Pattern.compile(value);
+    } catch (PatternSyntaxException e) {
+      throw new IllegalArgumentException(
+          "invalid pattern %s: %s".formatted(SafeText.quote(value), e.getDescription()));
+    }
+    return text -> {
+      try {
+        return text != null && pattern.matcher(new CountedText(text, steps)).find();
+      } catch (StackOverflowError e) { // Java's patterns need it for each repetition of a group.
+        throw tooSlow();
+      }
+    };
+  }
+
+  private static HttpException tooSlow() {
+    return new HttpException(
+        400, "invalid filter: the patterns after \"matches\" take too long; use simpler ones");
+  }
+
+  /** A text that can be read only so often. Used by one thread. */
+  private record CountedText(String text, AtomicInteger steps) implements CharSequence {
+    @Override
+    public int length() {
+      return text.length();
+    }
+
+    @Override
+    public char charAt(int index) {
+      if (steps.incrementAndGet() > MAX_PATTERN_STEPS) {
+        throw tooSlow();
+      }
+      return text.charAt(index);
+    }
+
+    @Override
+    public CharSequence subSequence(int start, int end) {
+      return text.subSequence(start, end);
+    }
+
+    @Override
+    public String toString() {
+      return text;
+    }
+  }
+}

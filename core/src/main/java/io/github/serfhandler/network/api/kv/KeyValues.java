@@ -1,0 +1,628 @@
+package io.github.serfhandler.network.api.kv;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.config.ConfigIndex;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.ConfigStore.KeyState;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.kv.KvMapping;
+import io.github.serfhandler.config.kv.PlainPair;
+import io.github.serfhandler.config.metadata.NodeMetadata;
+import io.github.serfhandler.config.publish.LocalPublisher;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.network.api.BlockingQuery;
+import io.github.serfhandler.network.api.ConsulApi;
+import io.github.serfhandler.network.api.IndexedData;
+import io.github.serfhandler.network.api.IndexedData.IndexedPart;
+import io.github.serfhandler.network.api.ResponseWriter;
+import io.github.serfhandler.util.Utf8Buffer;
+import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.HttpServer;
+import io.github.serfhandler.util.http.Sender;
+import io.github.serfhandler.util.http.ServerRequest;
+import io.github.serfhandler.util.http.ServerResponse;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The published configuration of this node as Consul's key-value pairs, each key as {@code
+ * PRODUCT/KEY} and as {@code config/PRODUCT/KEY}; and the {@link PlainPair}s of its own products.
+ * Thread-safe.
+ *
+ * <p>A thread looks for changes every five seconds, and at once after {@link #changed}. It keeps
+ * the names and versions in memory; contents are read when they are asked for.
+ *
+ * <p>Requests without a token see only the products that this node belongs to, because every user
+ * of the machine can send them. A file keeps the names of these products for the next process, so
+ * that applications get their configuration also if the Serf agent is away when it starts.
+ */
+public final class KeyValues implements AutoCloseable {
+  private static final long REFRESH_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final int MAX_ANSWER_BYTES = 8 * 1024 * 1024;
+
+  /** How long a change may take until requests see it. */
+  private static final Duration MAX_DELAY = Duration.ofSeconds(5);
+
+  private static final String PATH = "/v1/kv/";
+
+  private static final String OWN_PRODUCTS_FILE = "own-products.json";
+  private static final String OWN_PRODUCTS = "products";
+
+  /** Each key also has a name that begins with this. */
+  private static final String PREFIX = KvMapping.ALIAS_FOLDER;
+
+  /** The part of the data that shows all keys, and the one with those of the own products. */
+  private static final String ALL = "/";
+
+  private static final String OWN = "//";
+
+  /** A key and its newest version; without one if its record cannot be read. */
+  private record Pair(Key key, Optional<Version> version) {}
+
+  private final ConfigStore store;
+  private final boolean showsKeys;
+  private final ConfigIndex index;
+  private final IndexedData<SortedMap<String, Pair>> pairs;
+  private final KeyWriter writer = new KeyWriter(this);
+
+  /** Reads values one after the other: a few long ones at the same time would fill the memory. */
+  private final ExecutorService reader = WorkerThread.executor("api-values", Integer.MAX_VALUE);
+
+  /** The same for requests that want many, so that nobody waits for them. */
+  private final ExecutorService bulkReader = WorkerThread.executor("api-all", Integer.MAX_VALUE);
+
+  private final System.Logger log;
+  private final WorkerThread worker = new WorkerThread();
+  private volatile BiConsumer<ConfigIndex, ConfigIndex.Refreshed> listener = (keys, news) -> {};
+
+  /** Null until the Serf agent answers. */
+  private volatile @Nullable Set<String> products;
+
+  /** The products that this node belongs to; null if no Serf agent has ever said so. */
+  private volatile @Nullable Set<String> ownProducts;
+
+  /** All products of the cluster, and the one in which new plain pairs are kept. */
+  private volatile Set<String> clusterProducts = Set.of();
+
+  private volatile String defaultProduct = "";
+
+  /** Changes of this process that requests do not see yet. */
+  private final Set<Written> written = ConcurrentHashMap.newKeySet();
+
+  /** A change, and who waits until requests see it. */
+  private record Written(Key key, Version version, CompletableFuture<Void> shown) {}
+
+  // Used by the worker.
+  private final StateFile ownProductsFile;
+  private List<String> problems = List.of();
+
+  /** The names of the keys that are plain pairs. */
+  private Map<Key, String> plainNames = Map.of();
+
+  /** Whether the files were read. */
+  private volatile boolean isRead;
+
+  /**
+   * Creates it with a thread that looks for changes.
+   *
+   * @param index the keys of the store; closed with this
+   * @param showsKeys false to have no key-value pairs
+   */
+  public KeyValues(ConfigIndex index, boolean showsKeys, Executor executor, System.Logger log) {
+    this.store = index.store();
+    this.showsKeys = showsKeys;
+    this.index = index;
+    index.follow(worker::signal);
+    this.pairs =
+        new IndexedData<>(Collections.emptySortedMap(), System.currentTimeMillis(), executor);
+    this.log = log;
+    this.ownProductsFile =
+        new StateFile(
+            new FileStore(Clock.systemUTC(), notice -> {}), store.folder(), OWN_PRODUCTS_FILE, log);
+    Set<String> last = ownProductsFile.read(Set.of(), KeyValues::parseProducts);
+    this.ownProducts = last.isEmpty() ? null : last;
+    worker.start("api-configuration", this::refresh, log);
+  }
+
+  /** Sets who sees the configuration after each refresh. */
+  public void listener(BiConsumer<ConfigIndex, ConfigIndex.Refreshed> next) {
+    listener = next;
+    worker.signal();
+  }
+
+  /** Sets who publishes what requests write; null while nobody can. */
+  public void publisher(Supplier<@Nullable LocalPublisher> publisher) {
+    writer.publisher(publisher);
+  }
+
+  /** Adds the endpoints to a server. */
+  public void addTo(HttpServer server) {
+    server.route("GET", "/v1/kv/", this::get);
+    server.route("PUT", "/v1/kv/", Update.MAX_FILE_BYTES, writer::put);
+    server.route("DELETE", "/v1/kv/", writer::delete);
+  }
+
+  /**
+   * Sets the products whose keys are shown. Before, these are all that have files.
+   *
+   * @param own those that the tags of this node name; none if they are lost at the moment
+   * @param subscribed the own products of a node whose tags never named any
+   */
+  public void products(Set<String> names, Collection<String> own, Set<String> subscribed) {
+    boolean isNew = !names.equals(products);
+    if (isNew) {
+      products = Set.copyOf(names);
+    }
+    Set<String> belongsTo = own.isEmpty() && ownProducts == null ? subscribed : Set.copyOf(own);
+    if (!belongsTo.isEmpty() && !belongsTo.equals(ownProducts)) {
+      ownProducts = Set.copyOf(belongsTo);
+      isNew = true;
+    }
+    if (isNew) {
+      worker.signal();
+    }
+  }
+
+  /**
+   * Sets which names stand for configuration.
+   *
+   * @param first the default product of this node; empty if it has none
+   */
+  public void cluster(Set<String> all, String first) {
+    clusterProducts = all;
+    if (!first.equals(defaultProduct)) {
+      defaultProduct = first;
+      worker.signal();
+    }
+  }
+
+  /** Returns the configuration that a name of the form {@code [config/]PRODUCT/KEY} denotes. */
+  Optional<Key> configuration(String name) {
+    return KvMapping.configurationKey(name)
+        .filter(key -> products == null || isProduct(key.product()));
+  }
+
+  /** Returns the key that clients see under a name. */
+  Optional<Key> find(String name) {
+    return Optional.ofNullable(pairs.read(ALL).data().get(name)).map(Pair::key);
+  }
+
+  /**
+   * Returns where a pair is written.
+   *
+   * @throws RejectedException as {@link KvMapping#of} does
+   */
+  KvMapping mapping(PlainPair pair) {
+    Set<String> targets = new TreeSet<>(Objects.requireNonNullElse(ownProducts, Set.<String>of()));
+    // The publisher rejects a product that this node does not keep.
+    configuration(pair.name()).ifPresent(key -> targets.add(key.product()));
+    find(pair.name()).ifPresent(key -> targets.add(key.product()));
+    String product = defaultProduct;
+    return KvMapping.of(
+        pair,
+        isOwn(product) ? product : "",
+        targets,
+        key -> Files.exists(key.file(store.folder())));
+  }
+
+  private boolean isProduct(String name) {
+    Set<String> shown = products;
+    return clusterProducts.contains(name)
+        || (shown != null && shown.contains(name))
+        || index.products().contains(name);
+  }
+
+  /** Returns the key in which a plain pair is kept, or will be. */
+  Key plainKey(String name) {
+    Pair known = pairs.read(ALL).data().get(name);
+    if (known != null && PlainPair.isKey(known.key())) {
+      return known.key();
+    }
+    String product = defaultProduct;
+    if (product.isEmpty() || !isOwn(product)) {
+      throw new HttpException(
+          503,
+          "this node has no product to keep the key in; set the tag products of its Serf agent, or wait until that answers");
+    }
+    return PlainPair.key(product, name);
+  }
+
+  /** Returns whether somebody may see the keys of a product. */
+  public boolean isReadable(String product, Sender sender) {
+    return sender.allowed() || isOwn(product);
+  }
+
+  private boolean isOwn(String product) {
+    Set<String> own = ownProducts;
+    return own == null || own.contains(product);
+  }
+
+  /** Fails if there are no key-value pairs. */
+  void requireShown() {
+    if (!showsKeys) {
+      throw new HttpException(403, "the API has no key-value pairs; set api.kv: on");
+    }
+  }
+
+  /** Returns the keys whose names begin with a prefix. */
+  List<Key> below(String prefix) {
+    return pairs.read(ALL).data().subMap(prefix, prefix + Character.MAX_VALUE).values().stream()
+        .map(Pair::key)
+        .distinct()
+        .toList();
+  }
+
+  /**
+   * Returns a condition for the newest version of a key: that it is still the one which had this
+   * index, as the member {@code ModifyIndex}; for 0 that there is none.
+   */
+  Predicate<Optional<Version>> unchangedSince(String name, long modifyIndex) {
+    if (modifyIndex == 0) {
+      return newest -> newest.map(Version::deleted).orElse(true);
+    }
+    IndexedPart<SortedMap<String, Pair>> now = pairs.read(name);
+    Pair pair = now.data().get(name);
+    return pair == null || now.index() != modifyIndex
+        ? newest -> false
+        : newest -> newest.equals(pair.version());
+  }
+
+  /** Completes when requests see the present version of a key, or after seconds. */
+  CompletableFuture<Void> shown(Key key) throws InterruptedException {
+    CompletableFuture<Void> shown = new CompletableFuture<>();
+    Optional<Version> version = store.newest(key);
+    if (version.isEmpty()) {
+      shown.complete(null);
+      return shown;
+    }
+    Written change = new Written(key, version.get(), shown);
+    written.add(change);
+    worker.signal();
+    return shown
+        .completeOnTimeout(null, MAX_DELAY.toMillis(), TimeUnit.MILLISECONDS)
+        .whenComplete((done, error) -> written.remove(change));
+  }
+
+  private void completeWritten() {
+    for (Written change : written) {
+      KeyState state = index.keys(change.key.product()).get(change.key.name());
+      if (state == null
+          ? change.version.deleted()
+          : state.version().filter(now -> !change.version.isNewerThan(now)).isPresent()) {
+        change.shown.complete(null);
+      }
+    }
+  }
+
+  /** Looks for changes now. */
+  public void changed() {
+    worker.signal();
+  }
+
+  /** Keeps the names of the own products for the next process. */
+  private void keepOwnProducts() {
+    Set<String> own = ownProducts;
+    if (own != null) {
+      JsonArray names = JsonArray.ofTexts(own.stream().sorted().toList());
+      ownProductsFile.write(JsonObject.builder().put(OWN_PRODUCTS, names).build().compact() + "\n");
+    }
+  }
+
+  private static Set<String> parseProducts(JsonValue saved) {
+    Set<String> names = new TreeSet<>();
+    saved.required(OWN_PRODUCTS).asArray().forEach(name -> names.add(name.asText()));
+    return names;
+  }
+
+  private void logProblems(List<String> found) {
+    for (String problem : found) {
+      log.log(
+          problems.contains(problem) ? Level.DEBUG : Level.WARNING,
+          "cannot read the configuration of " + problem);
+    }
+    problems = found;
+  }
+
+  private long refresh() throws InterruptedException {
+    keepOwnProducts();
+    Set<String> shown = products;
+    if (shown == null) {
+      try {
+        shown = store.products();
+      } catch (StoreException e) {
+        log.log(Level.DEBUG, String.valueOf(e.getMessage()));
+        return REFRESH_NANOS;
+      }
+    }
+    ConfigIndex.Refreshed refreshed = index.refresh(shown);
+    logProblems(refreshed.problems());
+    List<Pair> found = new ArrayList<>();
+    for (String product : shown) {
+      index
+          .keys(product)
+          .forEach(
+              (name, state) -> {
+                Key key = new Key(product, name);
+                if (isShown(key, state)) {
+                  found.add(new Pair(key, state.shown()));
+                }
+              });
+    }
+    if (showsKeys) {
+      updatePairs(found);
+      completeWritten();
+    }
+    isRead = true;
+    listener.accept(index, refreshed);
+    return REFRESH_NANOS;
+  }
+
+  /**
+   * Returns whether a key is published, or may be because its record cannot be read. The metadata
+   * of single instances are no configuration that applications look for.
+   */
+  private boolean isShown(Key key, KeyState state) {
+    if (NodeMetadata.isKey(key.name())) {
+      return false;
+    }
+    return state.shown().isPresent() ? !state.shown().get().deleted() : store.hasRecord(key);
+  }
+
+  private void updatePairs(List<Pair> found) throws InterruptedException {
+    SortedMap<String, Pair> all = new TreeMap<>();
+    Map<Key, String> names = new HashMap<>();
+    String first = defaultProduct;
+    found.sort(
+        Comparator.comparing((Pair pair) -> !pair.key().product().equals(first))
+            .thenComparing(Pair::key));
+    Map<String, Pair> configuration = new HashMap<>();
+    for (Pair pair : found) {
+      String name = plainName(pair);
+      if (name.isEmpty()) {
+        configuration.put(pair.key().toString(), pair);
+        continue;
+      }
+      names.put(pair.key(), name);
+      if (KvMapping.folderProduct(name, List.of(pair.key().product())).isPresent()) {
+        all.put(name, pair);
+      } else if (isOwn(pair.key().product())) {
+        all.putIfAbsent(name, pair);
+      }
+    }
+    all.putAll(configuration);
+    configuration.forEach((name, pair) -> all.putIfAbsent(PREFIX + name, pair));
+    plainNames = names;
+    Map<String, Object> parts = new HashMap<>(all);
+    parts.put(ALL, all);
+    parts.put(OWN, own(all));
+    pairs.update(all, parts);
+  }
+
+  /** Returns the name of a plain pair; empty for other keys, and while it cannot be read. */
+  private String plainName(Pair pair) throws InterruptedException {
+    String known = plainNames.get(pair.key());
+    if (known != null || !PlainPair.isKey(pair.key()) || pair.version().isEmpty()) {
+      return known == null ? "" : known;
+    }
+    try {
+      return store
+          .content(pair.key(), pair.version().get())
+          .flatMap(content -> PlainPair.of(pair.key(), content))
+          .map(PlainPair::name)
+          .orElse("");
+    } catch (StoreException | UncheckedIOException e) {
+      log.log(Level.DEBUG, String.valueOf(e.getMessage()));
+      return "";
+    }
+  }
+
+  private SortedMap<String, Pair> own(SortedMap<String, Pair> all) {
+    SortedMap<String, Pair> own = new TreeMap<>(all);
+    own.values().removeIf(pair -> !isOwn(pair.key().product()));
+    return own;
+  }
+
+  /** Returns the name that a request is about. */
+  static String name(ServerRequest request) {
+    return request.path().substring(PATH.length());
+  }
+
+  /** Answers {@code GET /v1/kv/KEY}. */
+  private CompletionStage<ServerResponse> get(ServerRequest request) {
+    BlockingQuery wait = BlockingQuery.of(request);
+    if (showsKeys && !isRead) {
+      // Not 404: clients would take all keys for deleted.
+      throw new HttpException(500, "the configuration is being read; try again");
+    }
+    String key = request.path().substring(PATH.length());
+    boolean many = request.query().containsKey("recurse") || request.query().containsKey("keys");
+    String name = key.startsWith(PREFIX) ? key.substring(PREFIX.length()) : key;
+    int slash = name.indexOf('/');
+    Sender sender = request.sender();
+    if (key.isEmpty() && !many) {
+      throw new HttpException(400, "Missing key name; add it to the path, or ?recurse");
+    }
+    if (showsKeys
+        && slash > 0
+        && isProduct(name.substring(0, slash))
+        && !isReadable(name.substring(0, slash), sender)
+        && own(select(pairs.read(ALL).data(), key, many)).isEmpty()) {
+      throw new HttpException(
+          403,
+          "without api.token, the API only shows the configuration of this node's products; set"
+              + " api.token and send it in X-Consul-Token, or add the user to api.allow and ask at"
+              + " api.socket");
+    }
+    return pairs
+        .await(!many ? key : sender.allowed() ? ALL : OWN, wait)
+        .thenApplyAsync(
+            version -> answer(request, key, many, version.data(), version.index()),
+            many ? bulkReader : reader);
+  }
+
+  private static SortedMap<String, Pair> select(
+      SortedMap<String, Pair> all, String key, boolean many) {
+    return all.subMap(key, key + (many ? Character.MAX_VALUE : '\0'));
+  }
+
+  private ServerResponse answer(
+      ServerRequest request, String key, boolean many, SortedMap<String, Pair> all, long now) {
+    SortedMap<String, Pair> found = select(all, key, many);
+    SortedMap<String, Pair> shown = request.sender().allowed() ? found : own(found);
+    requireReadable(request.sender(), key, many, shown);
+    Map<String, String> headers = ConsulApi.headers(now);
+    if (shown.isEmpty() && !(showsKeys && key.isEmpty() && request.query().containsKey("keys"))) {
+      String reason = showsKeys ? "" : "keys are not shown here; set api.kv: on\n";
+      return new ServerResponse(404, "application/json", headers, reason.getBytes(UTF_8));
+    }
+    if (request.query().containsKey("keys")) {
+      Set<String> names = names(shown.keySet(), key, request.parameter("separator").orElse(""));
+      return new ServerResponse(
+          200,
+          "application/json",
+          headers,
+          ResponseWriter.bytes(out -> ResponseWriter.texts(out, names)));
+    }
+    if (request.query().containsKey("raw") && !many) {
+      byte[] content = content(key, shown.values().iterator().next()).value();
+      return new ServerResponse(200, "text/plain; charset=utf-8", headers, content);
+    }
+    return new ServerResponse(
+        200, "application/json", headers, ResponseWriter.bytes(out -> write(out, shown)));
+  }
+
+  /**
+   * Fails if a key would be missing in the answer because its record or its product cannot be read.
+   * Clients would take it for deleted.
+   */
+  private void requireReadable(
+      Sender sender, String key, boolean many, SortedMap<String, Pair> shown) {
+    for (Pair pair : shown.values()) {
+      if (pair.version().isEmpty()) {
+        throw unreadable(pair.key().toString());
+      }
+    }
+    if (!many && !shown.isEmpty()) {
+      return;
+    }
+    for (String product : index.products()) {
+      if (!isReadable(product, sender)) {
+        continue;
+      }
+      for (String folder : List.of(product + "/", PREFIX + product + "/")) {
+        boolean isAsked = key.startsWith(folder) || (many && folder.startsWith(key));
+        if (isAsked && !index.problem(product).isEmpty()) {
+          throw unreadable(product);
+        }
+      }
+    }
+  }
+
+  private static HttpException unreadable(String what) {
+    return new HttpException(500, "cannot read " + what + " now; see: serf-handler doctor");
+  }
+
+  /** Returns the names, cut after the first separator behind the prefix. */
+  private static Set<String> names(Set<String> all, String prefix, String separator) {
+    Set<String> names = new TreeSet<>();
+    for (String name : all) {
+      int end = separator.isEmpty() ? -1 : name.indexOf(separator, prefix.length());
+      names.add(end < 0 ? name : name.substring(0, end + separator.length()));
+    }
+    return names;
+  }
+
+  private void write(Utf8Buffer out, SortedMap<String, Pair> shown) {
+    char before = '[';
+    for (Map.Entry<String, Pair> entry : shown.entrySet()) {
+      String changed = Long.toString(pairs.read(entry.getKey()).index());
+      PlainPair pair = content(entry.getKey(), entry.getValue());
+      out.ascii(before).ascii("{\"Key\":").quoted(entry.getKey()).ascii(",\"Value\":");
+      if (pair.value().length == 0) {
+        out.ascii("null");
+      } else {
+        out.ascii('"').raw(Base64.getEncoder().encode(pair.value())).ascii('"');
+      }
+      out.ascii(",\"Flags\":").ascii(Long.toUnsignedString(pair.flags()));
+      out.ascii(",\"LockIndex\":0,\"CreateIndex\":").ascii(changed);
+      out.ascii(",\"ModifyIndex\":").ascii(changed).ascii('}');
+      before = ',';
+      if (out.length() > MAX_ANSWER_BYTES) {
+        throw new HttpException(500, "these are too many values at once; use a longer prefix");
+      }
+    }
+    out.ascii(']');
+  }
+
+  /** Returns a plain pair, or a content as it is in the file; fails if it cannot be read now. */
+  private PlainPair content(String name, Pair pair) {
+    try {
+      Optional<JsonObject> content = store.content(pair.key(), pair.version().orElseThrow());
+      if (content.isPresent()) {
+        Optional<PlainPair> plain =
+            PlainPair.isKey(pair.key())
+                ? PlainPair.of(pair.key(), content.get())
+                : Optional.empty();
+        return plain.orElseGet(
+            () ->
+                new PlainPair(
+                    name, content.get().indented(Update.MAX_FILE_BYTES).toByteArray(), 0));
+      }
+      changed(); // Another process has just replaced it.
+      throw new HttpException(500, pair.key() + " is changing; try again");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new HttpException(503, "serf-handler stops");
+    } catch (StoreException | UncheckedIOException e) {
+      throw unreadable(pair.key().toString());
+    }
+  }
+
+  /** Ends the thread and the wait of all queries. */
+  @Override
+  public void close() {
+    writer.close();
+    reader.shutdown();
+    bulkReader.shutdown();
+    worker.close();
+    index.close();
+    pairs.close();
+  }
+}

@@ -1,0 +1,214 @@
+package io.github.serfhandler.network.api.kv;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.kv.KvMapping;
+import io.github.serfhandler.config.kv.PlainPair;
+import io.github.serfhandler.config.publish.LocalPublisher;
+import io.github.serfhandler.config.publish.TooLongException;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.ServerRequest;
+import io.github.serfhandler.util.http.ServerResponse;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes and deletes configuration as Consul's clients write key-value pairs. Thread-safe.
+ *
+ * <p>The rules for a key may run programs, so a thread of its own does the work. The answer comes
+ * when {@link KeyValues} shows the change, since clients read the key again at once.
+ */
+final class KeyWriter implements AutoCloseable {
+  private static final int MAX_WRITES = 100;
+  private static final String ORIGIN = "api";
+
+  private final KeyValues keys;
+  private final ExecutorService executor = WorkerThread.executor("api-keys", MAX_WRITES);
+  private volatile Supplier<@Nullable LocalPublisher> publisher = () -> null;
+
+  KeyWriter(KeyValues keys) {
+    this.keys = keys;
+  }
+
+  /** Sets who publishes; null while nobody can. */
+  void publisher(Supplier<@Nullable LocalPublisher> next) {
+    publisher = next;
+  }
+
+  /** Answers {@code PUT /v1/kv/KEY}. */
+  CompletionStage<ServerResponse> put(ServerRequest request) {
+    requireSupported(request);
+    String name = KeyValues.name(request);
+    long flags = flags(request);
+    KvMapping mapping = mapping(new PlainPair(name, request.body(), flags));
+    Predicate<Optional<Version>> condition = condition(request, name);
+    JsonObject value = mapping.content();
+    return write(
+        List.of(mapping.key()),
+        Optional.of(value.without(Update.VERSION_MEMBER)),
+        newest -> {
+          requireBase(value, newest);
+          return condition.test(newest);
+        });
+  }
+
+  private KvMapping mapping(PlainPair pair) {
+    if (keys.configuration(pair.name()).isEmpty()) {
+      Key unused = plainKey(pair.name()); // Fails with 503 while the node has no product.
+    }
+    try {
+      return keys.mapping(pair);
+    } catch (RejectedException e) {
+      throw new HttpException(400, e.reason());
+    }
+  }
+
+  /**
+   * A value with the version of the file that somebody has changed must be made from the newest.
+   */
+  private static void requireBase(JsonObject value, Optional<Version> newest) {
+    if (newest.isPresent()
+        && value.member(Update.VERSION_MEMBER).isPresent()
+        && newest.get().number() > Update.number(Update.VERSION_MEMBER, value)) {
+      throw new RejectedException(
+          "the value has the _version that it is made from, and %s is known; read the key again, or remove _version"
+              .formatted(newest.get()));
+    }
+  }
+
+  /** Answers {@code DELETE /v1/kv/KEY}. */
+  CompletionStage<ServerResponse> delete(ServerRequest request) {
+    requireSupported(request);
+    String name = KeyValues.name(request);
+    if (!request.query().containsKey("recurse")) {
+      Key key = keys.find(name).or(() -> keys.configuration(name)).orElseGet(() -> plainKey(name));
+      return write(List.of(key), Optional.empty(), condition(request, name));
+    }
+    List<Key> all = keys.below(name);
+    if (name.indexOf('/') < 0 || name.equals("config/")) {
+      if (name.isEmpty() || !all.stream().allMatch(PlainPair::isKey)) {
+        throw new HttpException(400, "name the product whose keys are deleted, as shop/");
+      }
+    }
+    return write(all, Optional.empty(), newest -> true);
+  }
+
+  private void requireSupported(ServerRequest request) {
+    request.sender().requireToken();
+    keys.requireShown();
+    for (String lock : List.of("acquire", "release")) {
+      if (request.query().containsKey(lock)) {
+        throw new HttpException(501, lock + ": there are no sessions and locks; ?cas=N works");
+      }
+    }
+  }
+
+  private static long flags(ServerRequest request) {
+    String flags = request.parameter("flags").orElse("");
+    try {
+      return flags.isEmpty() ? 0 : Long.parseUnsignedLong(flags);
+    } catch (NumberFormatException e) {
+      throw new HttpException(400, "Invalid flags; send a number from 0 to 2^64-1");
+    }
+  }
+
+  private Key plainKey(String name) {
+    if (!PlainPair.isName(name)) {
+      throw new HttpException(
+          400,
+          name.isEmpty()
+              ? "Missing key name; add it to the path"
+              : "a key has at most %d characters, and no slash at its start"
+                  .formatted(PlainPair.MAX_NAME));
+    }
+    return keys.plainKey(name);
+  }
+
+  /** Returns what the newest version must be like, as the parameter {@code cas} says. */
+  private Predicate<Optional<Version>> condition(ServerRequest request, String name) {
+    Optional<String> index = request.parameter("cas");
+    if (index.isEmpty()) {
+      return newest -> true;
+    }
+    if (!index.get().matches("[0-9]{1,18}")) {
+      throw new HttpException(
+          400, "Invalid cas; send the ModifyIndex of the key, or 0 for a new one");
+    }
+    return keys.unchangedSince(name, Long.parseLong(index.get()));
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // The inner one is the answer.
+  private CompletionStage<ServerResponse> write(
+      List<Key> all, Optional<JsonObject> value, Predicate<Optional<Version>> condition) {
+    LocalPublisher used = publisher.get();
+    if (used == null) {
+      throw new HttpException(
+          503,
+          "this node cannot publish now: serf-handler is starting, or config.sync or events is off");
+    }
+    try {
+      return CompletableFuture.supplyAsync(() -> publish(used, all, value, condition), executor)
+          .thenCompose(Function.identity());
+    } catch (RejectedExecutionException e) {
+      throw new HttpException(503, "too many keys are being written; try again");
+    }
+  }
+
+  /** Returns the answer, which comes when requests see the change. */
+  private CompletableFuture<ServerResponse> publish(
+      LocalPublisher publisher,
+      List<Key> all,
+      Optional<JsonObject> value,
+      Predicate<Optional<Version>> condition) {
+    try {
+      boolean isDone = true;
+      CompletableFuture<Void> shown = CompletableFuture.completedFuture(null);
+      for (Key key : all) {
+        isDone &= publish(publisher, key, value, condition);
+        shown = CompletableFuture.allOf(shown, keys.shown(key));
+      }
+      byte[] answer = String.valueOf(isDone).getBytes(UTF_8);
+      return shown.thenApply(unused -> ServerResponse.of("application/json", answer));
+    } catch (TooLongException e) {
+      throw new HttpException(413, String.valueOf(e.getMessage()));
+    } catch (StoreException e) {
+      throw new HttpException(500, String.valueOf(e.getMessage()));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new HttpException(503, "serf-handler stops");
+    }
+  }
+
+  private static boolean publish(
+      LocalPublisher publisher,
+      Key key,
+      Optional<JsonObject> value,
+      Predicate<Optional<Version>> condition)
+      throws InterruptedException {
+    try {
+      return publisher.publish(key, value, condition, ORIGIN);
+    } catch (RejectedException e) {
+      throw new HttpException(400, "%s is rejected: %s".formatted(key, e.reason()));
+    }
+  }
+
+  @Override
+  public void close() {
+    executor.shutdown();
+  }
+}

@@ -1,0 +1,226 @@
+package io.github.serfhandler.network.dns;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.util.OpenFiles;
+import java.io.Closeable;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.BindException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A DNS server for the last snapshot, over UDP and TCP. Thread-safe.
+ *
+ * <p>One thread answers over UDP, one accepts TCP connections, and each connection has its own. A
+ * connection without a query for 30 s is closed, and the oldest one when there are too many.
+ */
+public final class DnsServer implements AutoCloseable {
+  private static final int MAX_QUERY_BYTES = 4096;
+  private static final int RECEIVE_BUFFER = 1024 * 1024;
+  private static final int MAX_CONNECTIONS = 100;
+
+  /** One part of this many of all files that the process may open is for TCP clients. */
+  private static final int FILES_SHARE = 10;
+
+  private static final int MAX_IDLE_MILLIS = 30_000;
+  private static final long ACCEPT_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final int STACK_BYTES = 256 * 1024;
+
+  /** A free TCP port may be taken for UDP. */
+  private static final int PORT_TRIES = 20;
+
+  private final DnsSettings settings;
+  private final Logger log;
+  private final DatagramSocket udp = new DatagramSocket(null);
+  private final ServerSocket tcp = new ServerSocket();
+
+  private final int maxConnections = OpenFiles.connections(MAX_CONNECTIONS, FILES_SHARE);
+
+  /** The oldest one is the first. */
+  private final Queue<Socket> connections = new ConcurrentLinkedQueue<>();
+
+  private final AtomicLong queries = new AtomicLong();
+  private volatile Consumer<String> asked = service -> {};
+
+  /** A snapshot that no query has seen yet. */
+  @GuardedBy("this")
+  private @Nullable Snapshot next;
+
+  @GuardedBy("this")
+  private @Nullable Snapshot shown;
+
+  @GuardedBy("this")
+  private @Nullable DnsZone zone;
+
+  private DnsServer(DnsSettings settings, Logger log) throws IOException {
+    this.settings = settings;
+    this.log = log;
+  }
+
+  /**
+   * Opens the ports and answers. Until the first snapshot, each answer is SERVFAIL.
+   *
+   * @throws IOException if the address cannot be used; the message does not name it
+   */
+  public static DnsServer start(DnsSettings settings, Logger log) throws IOException {
+    for (int tries = 1; ; tries++) {
+      DnsServer server = new DnsServer(settings, log);
+      try {
+        server.tcp.bind(settings.listen());
+        server.udp.bind(server.tcp.getLocalSocketAddress());
+        server.udp.setReceiveBufferSize(RECEIVE_BUFFER);
+        startThread("dns-udp", server::answerPackets);
+        startThread("dns-tcp", server::accept);
+        return server;
+      } catch (IOException | RuntimeException | OutOfMemoryError e) {
+        server.close();
+        boolean isAnyPort = settings.listen().getPort() == 0;
+        if (!isAnyPort || tries == PORT_TRIES || !(e instanceof BindException)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static void startThread(String name, Runnable task) {
+    Thread thread = new Thread(null, task, name, STACK_BYTES);
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  /** Returns the address of both ports. */
+  public InetSocketAddress address() {
+    return (InetSocketAddress) tcp.getLocalSocketAddress();
+  }
+
+  /** Returns the number of queries so far, with invalid ones. */
+  public long queries() {
+    return queries.get();
+  }
+
+  /** Sets who takes each service whose instances are asked for, as in {@code shop/web}. */
+  public void onAsked(Consumer<String> listener) {
+    asked = listener;
+  }
+
+  /** Answers from this snapshot from now on. */
+  public synchronized void show(Snapshot snapshot) {
+    next = snapshot;
+  }
+
+  private void answerPackets() {
+    // Loads the library now: the first client would wait for it, and perhaps give up.
+    DnsZone empty = new DnsZone(Snapshot.of(View.EMPTY), settings);
+    byte[] unused = DnsResponse.to(DnsResponse.sampleQuery(), empty, false, asked);
+    DatagramPacket packet = new DatagramPacket(new byte[MAX_QUERY_BYTES], MAX_QUERY_BYTES);
+    while (!udp.isClosed()) {
+      try {
+        packet.setLength(MAX_QUERY_BYTES);
+        udp.receive(packet);
+        byte[] response = respond(Arrays.copyOf(packet.getData(), packet.getLength()), false);
+        if (response != null) {
+          udp.send(new DatagramPacket(response, response.length, packet.getSocketAddress()));
+        }
+      } catch (IOException e) { // For example, the client's port is 0 or its network unreachable.
+        log.log(Level.DEBUG, "cannot answer a DNS query: " + e);
+      } catch (RuntimeException | Error e) {
+        log.log(Level.WARNING, "internal error in the DNS server; continuing: " + e);
+      }
+    }
+  }
+
+  private byte @Nullable [] respond(byte[] query, boolean isTcp) {
+    queries.incrementAndGet();
+    return DnsResponse.to(query, zone(), isTcp, asked);
+  }
+
+  /** Returns the records of the latest snapshot; null before the first one. */
+  private synchronized @Nullable DnsZone zone() {
+    Snapshot snapshot = next;
+    next = null;
+    if (snapshot != null && !snapshot.equals(shown)) {
+      shown = snapshot; // First: if this fails, it fails once for each snapshot.
+      zone = new DnsZone(snapshot, settings);
+    }
+    return zone;
+  }
+
+  private void accept() {
+    while (!tcp.isClosed()) {
+      try {
+        Socket client = tcp.accept();
+        connections.add(client);
+        if (connections.size() > maxConnections) {
+          close(connections.remove());
+        }
+        startThread("dns-client", () -> answer(client));
+      } catch (IOException | RuntimeException | Error e) {
+        log.log(Level.DEBUG, "cannot accept a DNS connection: " + e);
+        // Often the process has no file descriptors or threads left.
+        LockSupport.parkNanos(ACCEPT_RETRY_NANOS);
+      }
+    }
+  }
+
+  /** Answers the queries of a TCP client one after the other. */
+  private void answer(Socket client) {
+    try {
+      client.setSoTimeout(MAX_IDLE_MILLIS);
+      client.setTcpNoDelay(true);
+      DataInputStream in = new DataInputStream(client.getInputStream());
+      int length = in.readUnsignedShort();
+      while (length <= MAX_QUERY_BYTES) {
+        byte[] query = new byte[length];
+        in.readFully(query);
+        byte[] response = respond(query, true);
+        if (response == null) {
+          return;
+        }
+        ByteBuffer out = ByteBuffer.allocate(Short.BYTES + response.length);
+        out.putShort((short) response.length).put(response);
+        client.getOutputStream().write(out.array());
+        length = in.readUnsignedShort();
+      }
+    } catch (IOException e) { // It is gone, or has sent nothing for too long.
+      log.log(Level.DEBUG, "a DNS connection has ended: " + e);
+    } catch (RuntimeException | Error e) {
+      log.log(Level.WARNING, "internal error in the DNS server; continuing: " + e);
+    } finally {
+      connections.remove(client);
+      close(client);
+    }
+  }
+
+  /** Closes the ports and all connections. */
+  @Override
+  public void close() {
+    udp.close();
+    close(tcp);
+    connections.forEach(this::close);
+  }
+
+  private void close(Closeable socket) {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      log.log(Level.DEBUG, "cannot close a DNS port: " + e);
+    }
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * Answers DNS questions about the services and nodes of a snapshot. The only package that uses the
+ * dnsjava library, which is loaded when the server starts.
+ */
+@NullMarked
+package io.github.serfhandler.network.dns;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,230 @@
+package io.github.serfhandler.network.metrics;
+
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.RetainedInstance;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.files.managed.ManagedFiles;
+import io.github.serfhandler.util.MetricSink;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The metrics of this process. Thread-safe: the thread that follows the agent brings the state, any
+ * other one reads it.
+ *
+ * <p>The cluster and the files are measured here; other packages add their own metrics.
+ */
+public final class Metrics implements SnapshotListener {
+  /** The type of {@link #text} for HTTP. */
+  public static final String CONTENT_TYPE = PrometheusText.CONTENT_TYPE;
+
+  private static final Duration MAX_PAUSE = Duration.ofMinutes(5);
+
+  /** The last pass of the follower, and its time. */
+  private record Last(PassResult result, Instant time) {}
+
+  private final Clock clock;
+  private final Instant started;
+  private final LongSupplier nanoTime;
+  private final Map<String, Consumer<MetricSink>> sources = new ConcurrentSkipListMap<>();
+  private volatile @Nullable ManagedFiles files;
+  private volatile long progressAt;
+  private volatile @Nullable Last last;
+  private volatile boolean reachable;
+  private final AtomicLong losses = new AtomicLong();
+  private final AtomicLong updates = new AtomicLong();
+  private final AtomicLong retained = new AtomicLong();
+
+  /**
+   * Starts to count.
+   *
+   * @param nanoTime a monotonic clock in nanoseconds
+   */
+  public Metrics(Clock clock, LongSupplier nanoTime) {
+    this.clock = clock;
+    this.started = clock.instant();
+    this.nanoTime = nanoTime;
+    this.progressAt = nanoTime.getAsLong();
+  }
+
+  /** Measures these files from now on, instead of earlier ones. */
+  public void measure(ManagedFiles managed) {
+    files = managed;
+  }
+
+  /**
+   * Adds metrics of another package, instead of earlier ones with the same name.
+   *
+   * @param source called on the thread of the reader
+   */
+  public void source(String name, Consumer<MetricSink> source) {
+    sources.put(name, source);
+  }
+
+  /** Records that the thread that follows the agent still works. */
+  public void progress() {
+    progressAt = nanoTime.getAsLong();
+  }
+
+  /** Returns whether the thread that follows the agent has worked within the last 5 minutes. */
+  boolean isLive() {
+    return nanoTime.getAsLong() - progressAt < MAX_PAUSE.toNanos();
+  }
+
+  /** Returns the last state of the cluster; empty before the first answer of the agent. */
+  Optional<Snapshot> snapshot() {
+    return Optional.ofNullable(last).map(one -> one.result().snapshot());
+  }
+
+  @Override
+  public void reached() {
+    reachable = true;
+  }
+
+  @Override
+  public void lost(SerfException reason, boolean wasReachable) {
+    reachable = false;
+    losses.addAndGet(wasReachable ? 1 : 0);
+  }
+
+  @Override
+  public void passed(PassResult result) {
+    last = new Last(result, clock.instant());
+    reachable = true;
+    updates.addAndGet(result.updated().size());
+    retained.addAndGet(result.retained().size());
+  }
+
+  /** Returns all metrics in the text format of Prometheus, UTF-8. */
+  public byte[] text() {
+    return text(/* usual= */ true);
+  }
+
+  /** Returns those for a file of node_exporter, which has the usual names of processes itself. */
+  byte[] textForNodeExporter() {
+    return text(/* usual= */ false);
+  }
+
+  private byte[] text(boolean usual) {
+    PrometheusText out = new PrometheusText();
+    Last now = last;
+    ProcessMetrics.write(started, usual, out);
+    out.gauge(
+        "serf_handler_agent_up",
+        "Whether the local Serf agent answers (1) or not (0).",
+        reachable ? 1 : 0);
+    out.counter(
+        "serf_handler_agent_losses_total", "Times the Serf agent stopped answering.", losses.get());
+    if (now != null) {
+      out.gauge(
+          "serf_handler_snapshot_timestamp_seconds",
+          "Time when the Serf agent last confirmed the state of the cluster, since 1970.",
+          seconds(now.time()));
+      cluster(now.result().snapshot(), out);
+    }
+    out.counter(
+        "serf_handler_guard_held_total",
+        "Failed instances that the mass-loss guard kept in the files.",
+        retained.get());
+    ManagedFiles managed = files;
+    if (managed != null) {
+      int failures = now == null ? 0 : now.result().failures().size();
+      managed.collect(failures, updates.get(), out);
+    }
+    sources.values().forEach(source -> source.accept(out));
+    return out.bytes();
+  }
+
+  private static double seconds(Instant time) {
+    return time.toEpochMilli() / 1000.0;
+  }
+
+  private static void cluster(Snapshot snapshot, MetricSink out) {
+    Map<MemberStatus, Integer> counts = new EnumMap<>(MemberStatus.class);
+    for (Member member : snapshot.catalog().members()) {
+      counts.merge(member.status(), 1, Integer::sum);
+    }
+    for (MemberStatus status : MemberStatus.values()) {
+      if (status != MemberStatus.NONE || counts.containsKey(status)) {
+        out.gauge(
+            "serf_handler_members",
+            "Members of the cluster by status.",
+            counts.getOrDefault(status, 0),
+            "status",
+            status.word());
+      }
+    }
+    out.gauge(
+        "serf_handler_tag_errors",
+        "Errors in the tags of all nodes; the services that they describe are missing.",
+        snapshot.catalog().problems().size());
+    Optional<Node> self = snapshot.catalog().node(snapshot.self());
+    if (self.isPresent()) {
+      out.gauge(
+          "serf_handler_tags_bytes",
+          "Encoded size of the tags of this node.",
+          Node.encodedSize(self.get().tags()));
+      out.gauge(
+          "serf_handler_tags_limit_bytes",
+          "Maximum encoded size of the tags of a node.",
+          Node.MAX_TAG_BYTES);
+    }
+    instances(snapshot, out);
+  }
+
+  private static void instances(Snapshot snapshot, MetricSink out) {
+    Map<String, Integer> held = new HashMap<>();
+    for (RetainedInstance one : snapshot.view().retained()) {
+      held.merge(one.product() + "/" + one.service(), 1, Integer::sum);
+    }
+    View view = snapshot.view();
+    snapshot
+        .withFailed()
+        .products()
+        .forEach(
+            (product, services) ->
+                services.forEach(
+                    (service, all) -> {
+                      int visible = view.instances(product, service).size();
+                      int leftOut = view.down(product, service).size();
+                      int kept = held.getOrDefault(product + "/" + service, 0);
+                      boolean allDown = snapshot.catalog().isAllDown(product, service);
+                      int up = allDown ? 0 : visible - kept;
+                      int down = leftOut + (allDown ? visible - kept : 0);
+                      instances(product, service, "alive", up, out);
+                      instances(product, service, "down", down, out);
+                      instances(product, service, "held", kept, out);
+                      instances(product, service, "failed", all.size() - visible - leftOut, out);
+                    }));
+  }
+
+  private static void instances(
+      String product, String service, String state, int count, MetricSink out) {
+    out.gauge(
+        "serf_handler_instances",
+        "Instances of the services that this node sees, by state.",
+        count,
+        "product",
+        product,
+        "service",
+        service,
+        "state",
+        state);
+  }
+}

@@ -1,0 +1,68 @@
+package io.github.serfhandler.network.metrics;
+
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.problem.Problem;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/**
+ * Writes the metrics to a file for the textfile collector of node_exporter. Confined to one thread.
+ * The file stays when serf-handler ends; its timestamps show its age.
+ */
+public final class MetricsFile {
+  private static final Duration INTERVAL = Duration.ofSeconds(15);
+
+  private final Path file;
+  private final Metrics metrics;
+  private final FileStore store;
+  private final LongSupplier nanoTime;
+  private final Logger log;
+  private long next;
+  private volatile String problem = "";
+
+  /**
+   * Creates its writer; nothing is written yet.
+   *
+   * @param nanoTime a monotonic clock in nanoseconds
+   */
+  public MetricsFile(
+      Path file, Metrics metrics, FileStore store, LongSupplier nanoTime, Logger log) {
+    this.file = file;
+    this.metrics = metrics;
+    this.store = store;
+    this.nanoTime = nanoTime;
+    this.log = log;
+    this.next = nanoTime.getAsLong();
+  }
+
+  /** Writes the file if it is 15 seconds old; to be called now and then. */
+  public void update() {
+    long now = nanoTime.getAsLong();
+    if (now - next < 0) {
+      return;
+    }
+    next = now + INTERVAL.toNanos();
+    try {
+      var unused = store.write(file, metrics.textForNodeExporter());
+      problem = "";
+    } catch (StoreException e) {
+      String text = String.valueOf(e.getMessage());
+      log.log(text.equals(problem) ? Level.DEBUG : Level.WARNING, text);
+      problem = text;
+    }
+  }
+
+  /** Returns a warning if the last write has failed. Thread-safe. */
+  public List<Problem> problems() {
+    String reason = problem;
+    return reason.isEmpty()
+        ? List.of()
+        : List.of(
+            Problem.warning(Problem.Kind.FILE, "the metrics file is out of date").because(reason));
+  }
+}

@@ -1,0 +1,59 @@
+package io.github.serfhandler.network.metrics;
+
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.render.PrometheusRenderer;
+import io.github.serfhandler.util.Utf8Buffer;
+import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.HttpServer;
+import io.github.serfhandler.util.http.ServerResponse;
+
+/** The routes for monitoring: metrics, targets for Prometheus, and health. Stateless. */
+public final class MonitoringRoutes {
+  private MonitoringRoutes() {}
+
+  /** Adds the routes to a server. */
+  public static void add(HttpServer server, Metrics metrics) {
+    server.route(
+        "GET",
+        "/metrics",
+        request -> ServerResponse.of(PrometheusText.CONTENT_TYPE, metrics.text()).now());
+    server.route(
+        "GET",
+        "/v1/sd/prometheus",
+        request -> {
+          Utf8Buffer out = new Utf8Buffer();
+          new PrometheusRenderer().render(snapshot(metrics), out);
+          return ServerResponse.of("application/json", out.toByteArray()).now();
+        });
+    server.openRoute(
+        "GET",
+        "/health/live",
+        request ->
+            metrics.isLive()
+                ? ServerResponse.text(200, "live").now()
+                : ServerResponse.text(503, "no progress for 5 minutes; restart serf-handler")
+                    .now());
+    server.openRoute(
+        "GET",
+        "/health/ready",
+        request -> {
+          Snapshot unused = snapshot(metrics);
+          return ServerResponse.text(200, "ready").now();
+        });
+    metrics.source(
+        "http",
+        sink ->
+            sink.counter(
+                "serf_handler_http_requests_total",
+                "Requests to the API, with rejected ones.",
+                server.requests()));
+  }
+
+  /** Fails before the first snapshot, so that Prometheus keeps its targets. */
+  private static Snapshot snapshot(Metrics metrics) {
+    return metrics
+        .snapshot()
+        .orElseThrow(
+            () -> new HttpException(503, "waiting for the first answer of the Serf agent"));
+  }
+}

@@ -1,0 +1,73 @@
+package io.github.serfhandler.network.metrics;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Time, memory and files of this process. Stateless.
+ *
+ * <p>Dashboards and alerts for any program expect the names {@code process_…} of Prometheus' own
+ * libraries. node_exporter has them, too, and fails if a file repeats them.
+ */
+final class ProcessMetrics {
+  private static final Path PROC = Path.of("/proc/self");
+  private static final String OWN = "serf_handler_";
+  private static final String USUAL = "process_";
+
+  private ProcessMetrics() {}
+
+  /**
+   * Writes the metrics, some only where there is {@code /proc}.
+   *
+   * @param started when the process began
+   * @param usual whether the usual names are written, too
+   */
+  static void write(Instant started, boolean usual, PrometheusText out) {
+    for (String prefix : usual ? List.of(OWN, USUAL) : List.of(OWN)) {
+      out.gauge(
+          prefix + "start_time_seconds",
+          "Start time of serf-handler since 1970.",
+          started.toEpochMilli() / 1000.0);
+      Optional<Duration> processor = ProcessHandle.current().info().totalCpuDuration();
+      if (processor.isPresent()) {
+        out.total(
+            prefix + "cpu_seconds_total",
+            "Processor time of serf-handler.",
+            processor.get().toMillis() / 1000.0);
+      }
+      number("status", "VmRSS", 1024, prefix + "resident_memory_bytes", "Used memory.", out);
+    }
+    if (usual) {
+      number("status", "VmSize", 1024, USUAL + "virtual_memory_bytes", "Reserved addresses.", out);
+      number("limits", "Max open files", 1, USUAL + "max_fds", "Maximum of open files.", out);
+      try (Stream<Path> open = Files.list(PROC.resolve("fd"))) {
+        out.gauge(USUAL + "open_fds", "Open files and connections.", (double) open.count());
+      } catch (IOException | UncheckedIOException e) {
+        return; // There is no /proc in some containers.
+      }
+    }
+  }
+
+  /** Writes the first number behind a word in a file of the process. */
+  private static void number(
+      String file, String word, int unit, String name, String help, PrometheusText out) {
+    Pattern line = Pattern.compile(word + ":?\\s+([0-9]+).*");
+    try (Stream<String> lines = Files.lines(PROC.resolve(file))) {
+      Optional<Matcher> found = lines.map(line::matcher).filter(Matcher::matches).findFirst();
+      if (found.isPresent()) {
+        out.gauge(name, help, Double.parseDouble(found.get().group(1)) * unit);
+      }
+    } catch (IOException | UncheckedIOException e) {
+      return; // There is no /proc in some containers.
+    }
+  }
+}

@@ -1,0 +1,142 @@
+package io.github.serfhandler.network.ui;
+
+import io.github.serfhandler.config.ConfigIndex;
+import io.github.serfhandler.config.ConfigStore.KeyState;
+import io.github.serfhandler.config.Entry;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.kv.PlainPair;
+import io.github.serfhandler.config.metadata.SharedMetadata;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.network.ui.Overview.Section;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The keys of the configuration for the page. Confined to one thread.
+ *
+ * <p>They are spread over many sections. So a change sends those of one section, and not 10,000
+ * keys again.
+ */
+final class ConfigKeys {
+  private static final int SECTIONS = 32;
+
+  /**
+   * A key as the page shows it.
+   *
+   * @param pairName the name in Consul's KV API; empty for ordinary configuration
+   */
+  private record Row(String product, String name, long version, String time, String pairName) {
+    JsonArray json() {
+      List<JsonValue> cells =
+          List.of(
+              JsonValue.of(product),
+              JsonValue.of(name),
+              JsonValue.of(version),
+              JsonValue.of(time),
+              JsonValue.of(pairName));
+      return JsonArray.of(cells.subList(0, cells.size() - (pairName.isEmpty() ? 1 : 0)));
+    }
+  }
+
+  /**
+   * What was found. Immutable.
+   *
+   * @param sections all keys, by the names of their sections
+   * @param changes what has happened to single keys, such as {@code was deleted}
+   */
+  record Found(Map<String, Section> sections, Map<String, String> changes) {}
+
+  private Set<String> products = Set.of();
+
+  /** The names of the pairs that are shown. A key never gets another name. */
+  private Map<Key, String> pairNames = Map.of();
+
+  /** Returns all keys after a refresh of the index; empty if nothing has changed. */
+  Optional<Found> look(ConfigIndex index, ConfigIndex.Refreshed refreshed) {
+    Set<String> known = products;
+    products = index.products();
+    if (refreshed.changes().isEmpty() && products.equals(known)) {
+      return Optional.empty();
+    }
+    Map<String, String> changes = new LinkedHashMap<>();
+    for (ConfigIndex.Change change : refreshed.changes()) {
+      if (known.contains(change.key().product()) && isShown(change.key().name())) {
+        String what = what(change);
+        if (!what.isEmpty()) {
+          changes.put(change.key().toString(), what);
+        }
+      }
+    }
+    return Optional.of(new Found(sections(index), changes));
+  }
+
+  /** Tags and metadata of services are published by serf-handler itself. */
+  private static boolean isShown(String key) {
+    return !key.startsWith(SharedMetadata.KEY_PREFIX);
+  }
+
+  private static String what(ConfigIndex.Change change) {
+    Version now = change.now().flatMap(KeyState::version).orElse(null);
+    Version before = change.before().flatMap(KeyState::version).orElse(null);
+    if (now == null || now.equals(before)) {
+      return "";
+    }
+    if (now.deleted()) {
+      return "was deleted";
+    }
+    return before == null || before.deleted()
+        ? "was added"
+        : "was changed to version " + now.number();
+  }
+
+  private String pairName(ConfigIndex index, Key key) {
+    String known = pairNames.get(key);
+    try {
+      return known != null ? known : PlainPair.name(index.store(), key).orElse("");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return "";
+    }
+  }
+
+  private Map<String, Section> sections(ConfigIndex index) {
+    Map<Key, String> names = new HashMap<>();
+    List<List<Row>> rows = new ArrayList<>();
+    for (int i = 0; i < SECTIONS; i++) {
+      rows.add(new ArrayList<>());
+    }
+    for (String product : new TreeSet<>(index.products())) {
+      index
+          .keys(product)
+          .forEach(
+              (name, state) -> {
+                Entry newest = state.newest().orElse(null);
+                if (newest != null && !newest.version().deleted() && isShown(name)) {
+                  Key key = new Key(product, name);
+                  String pairName = pairName(index, key);
+                  if (!pairName.isEmpty()) {
+                    names.put(key, pairName);
+                  }
+                  rows.get(Math.floorMod(name.hashCode(), SECTIONS))
+                      .add(
+                          new Row(
+                              product, name, newest.version().number(), newest.time(), pairName));
+                }
+              });
+    }
+    pairNames = names;
+    Map<String, Section> sections = new HashMap<>();
+    for (int i = 0; i < SECTIONS; i++) {
+      sections.put("keys" + i, Section.of(rows.get(i), Row::json));
+    }
+    return sections;
+  }
+}

@@ -1,0 +1,183 @@
+package io.github.serfhandler.network.ui;
+
+import static java.util.concurrent.CompletableFuture.supplyAsync;
+
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.cluster.status.ClusterMonitor;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.network.api.BlockingQuery;
+import io.github.serfhandler.network.api.ConsulApi;
+import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.HttpServer;
+import io.github.serfhandler.util.http.RequestHandler;
+import io.github.serfhandler.util.http.ServerRequest;
+import io.github.serfhandler.util.http.ServerResponse;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The dashboard at {@code /ui/}: a page, and data that the page follows with queries that wait.
+ * Thread-safe.
+ */
+public final class Dashboard implements AutoCloseable {
+  /**
+   * What the settings say. Immutable.
+   *
+   * @param fleet the name of the cluster; empty if it has none
+   * @param showsContents whether the page may show contents of the configuration
+   * @param plainFiles the files that are written without a check or a reload
+   */
+  public record Options(String fleet, boolean showsContents, List<Path> plainFiles) {
+    /** Copies the list. */
+    public Options {
+      plainFiles = List.copyOf(plainFiles);
+    }
+  }
+
+  private static final int MAX_QUERIES = 20;
+
+  private final boolean showsContents;
+  private final ConfigStore configuration;
+  private final ConsulApi api;
+  private final StaticFiles files = new StaticFiles();
+  private final PageState state;
+  private final OtherNodes others;
+  private final ExecutorService queries = WorkerThread.executor("dashboard-queries", MAX_QUERIES);
+
+  /**
+   * Creates a dashboard that has no data yet.
+   *
+   * @param configuration the configuration of this node
+   * @param api tells of changes of it, and who may see it
+   * @param problems what is wrong
+   * @param work what this process does for its node
+   * @param services the services of this node
+   * @param agent returns a new connection to the Serf agent
+   * @param fleet asks the other nodes
+   */
+  public Dashboard(
+      Options options,
+      ConfigStore configuration,
+      ConsulApi api,
+      ProblemList problems,
+      Supplier<LocalStatus> work,
+      LocalServices services,
+      Supplier<SerfClient> agent,
+      ClusterMonitor fleet,
+      Clock clock,
+      System.Logger log) {
+    this.showsContents = options.showsContents();
+    this.configuration = configuration;
+    this.api = api;
+    this.others = new OtherNodes(agent, System::nanoTime, log);
+    this.state =
+        new PageState(
+            options.fleet(),
+            StaticFiles.version(),
+            new LocalSections(work, services, options.plainFiles()),
+            problems,
+            fleet,
+            new HistoryFile(new FileStore(clock, notice -> {}), configuration.folder(), log),
+            clock,
+            log);
+    ConfigKeys keys = new ConfigKeys();
+    api.onConfiguration((index, news) -> keys.look(index, news).ifPresent(state::show));
+  }
+
+  /** Adds the page, which needs no token, and its data. */
+  public void addTo(HttpServer server) {
+    server.openRoute("GET", "/", request -> files.enter(request, "start.html"));
+    server.openRoute("GET", "/ui", request -> files.enter(request, "index.html"));
+    server.openRoute("GET", StaticFiles.FOLDER, files::get);
+    server.route("GET", "/ui/data/state", request -> state.await(BlockingQuery.of(request)));
+    server.route(
+        "GET",
+        "/ui/data/overview",
+        request -> { // The earlier name, which programs may know. A page from then asks for
+          // changes.
+          if (request.parameter("index").isPresent()) {
+            throw new HttpException(410, "serf-handler was updated: reload this page");
+          }
+          return state.await(BlockingQuery.of(request));
+        });
+    server.route("GET", "/ui/data/node", request -> Details.node(snapshot(), request).now());
+    server.route(
+        "GET",
+        "/ui/data/config",
+        // On another thread, because the disk may be slow.
+        request ->
+            supplyAsync(() -> Details.config(configuration, showsContents(request), request)));
+    server.route(
+        "GET",
+        "/ui/data/config/nodes",
+        askingOthers(request -> Details.response(others.key(snapshot(), Details.key(request)))));
+    server.route(
+        "GET",
+        "/ui/data/turns",
+        askingOthers(request -> Details.response(others.turns(snapshot(), Details.key(request)))));
+    server.route(
+        "GET",
+        "/ui/data/map",
+        askingOthers(request -> Details.response(others.coordinates(snapshot()))));
+  }
+
+  /** Returns whether a request may see the contents of a key, as with the key-value pairs. */
+  private boolean showsContents(ServerRequest request) {
+    return showsContents && api.isReadable(Details.key(request).product(), request.sender());
+  }
+
+  private Snapshot snapshot() {
+    Snapshot latest = state.snapshot();
+    if (latest == null) {
+      throw new HttpException(503, "waiting for the first answer of the Serf agent");
+    }
+    return latest;
+  }
+
+  /** Answers on the only thread that may use {@link #others}. */
+  private RequestHandler askingOthers(Function<ServerRequest, ServerResponse> handler) {
+    return request -> {
+      try {
+        return supplyAsync(
+            () -> {
+              try {
+                return handler.apply(request);
+              } catch (SerfException e) {
+                throw new HttpException(503, String.valueOf(e.getMessage()));
+              }
+            },
+            queries);
+      } catch (RejectedExecutionException e) {
+        throw new HttpException(503, "too many requests for details; try again later");
+      }
+    };
+  }
+
+  /** Shows a snapshot from now on. Does not wait. */
+  public void show(Snapshot snapshot) {
+    state.show(snapshot);
+  }
+
+  /** Shows that the state is old, until the next snapshot. Does not wait. */
+  public void agentLost() {
+    state.agentLost();
+  }
+
+  /** Ends the wait of all requests, and writes the history. */
+  @Override
+  public void close() {
+    queries.shutdownNow();
+    state.close();
+  }
+}

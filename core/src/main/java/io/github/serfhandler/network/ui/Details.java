@@ -1,0 +1,146 @@
+package io.github.serfhandler.network.ui;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.TagProblem;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.ConfigStore.Drift;
+import io.github.serfhandler.config.Entry;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.ServerRequest;
+import io.github.serfhandler.util.http.ServerResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** What the dashboard shows of one node or one key, when somebody looks at it. Stateless. */
+final class Details {
+  private static final int MAX_CONTENT_BYTES = 512 * 1024;
+
+  private Details() {}
+
+  private static String parameter(ServerRequest request, String name) {
+    return request
+        .parameter(name)
+        .orElseThrow(() -> new HttpException(400, "the parameter " + name + " is missing"));
+  }
+
+  /** Returns a response with this content. */
+  static ServerResponse response(JsonValue content) {
+    byte[] body = content.compact().getBytes(UTF_8);
+    return new ServerResponse(200, "application/json", StaticFiles.HEADERS, body);
+  }
+
+  /**
+   * Returns the tags of the node {@code name}, what is wrong with them, and the tags and metadata
+   * that applications have registered there.
+   */
+  static ServerResponse node(Snapshot snapshot, ServerRequest request) {
+    Node node =
+        snapshot
+            .node(parameter(request, "name"))
+            .orElseThrow(() -> new HttpException(404, "there is no such node"));
+    Map<String, JsonValue> tags = new TreeMap<>();
+    node.tags().forEach((key, value) -> tags.put(key, JsonValue.of(value)));
+    List<String> problems = node.problems().stream().map(TagProblem::message).toList();
+    return response(
+        JsonObject.builder()
+            .put("tags", JsonObject.of(tags))
+            .put("problems", JsonArray.ofTexts(problems))
+            .put("registered", registered(node))
+            .build());
+  }
+
+  private static JsonObject registered(Node node) {
+    JsonObject.Builder registered = JsonObject.builder();
+    for (ServiceRegistration service : node.services()) {
+      ServiceMetadata labels = service.metadata().labels();
+      List<String> texts = new ArrayList<>(labels.tags());
+      labels.meta().forEach((name, value) -> texts.add(name + ": " + value));
+      if (!texts.isEmpty()) {
+        registered.put(service.toString(), String.join(", ", texts));
+      }
+    }
+    return registered.build();
+  }
+
+  /** Returns the key that the parameters {@code product} and {@code name} select. */
+  static Key key(ServerRequest request) {
+    String product = parameter(request, "product");
+    String name = parameter(request, "name");
+    if (!NameRules.isLegal(product) || !NameRules.isLegal(name)) {
+      throw new HttpException(400, "not a legal name of a key");
+    }
+    return new Key(product, name);
+  }
+
+  /**
+   * Returns the versions of the key {@code product}/{@code name}, the newest first, and the content
+   * of its file if somebody edited that.
+   *
+   * @param showsContents whether to add their contents, as long as they are not too long together
+   */
+  static ServerResponse config(ConfigStore store, boolean showsContents, ServerRequest request) {
+    Key key = key(request);
+    List<JsonObject> versions = new ArrayList<>();
+    int room = showsContents ? MAX_CONTENT_BYTES : 0;
+    JsonObject.Builder answer = JsonObject.builder().put("showsContents", showsContents);
+    try {
+      Drift drift = store.state(key).drift().orElse(null);
+      if (showsContents && (drift == Drift.EDITED || drift == Drift.BROKEN)) {
+        answer.put("file", text(store.file(key).start()));
+      }
+      for (Entry entry : store.history(key)) {
+        JsonObject.Builder version =
+            JsonObject.builder()
+                .put("version", entry.version().number())
+                .put("deleted", entry.version().deleted())
+                .put("time", entry.time())
+                .put("origin", entry.origin());
+        room -= entry.size();
+        if (room > 0) {
+          store
+              .content(key, entry.version())
+              .ifPresent(content -> version.put("content", indented(content)));
+        }
+        versions.add(version.build());
+      }
+    } catch (StoreException | RejectedException e) {
+      throw new HttpException(500, "cannot read " + key + "; see: serf-handler doctor");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new HttpException(503, "serf-handler stops");
+    }
+    return response(answer.put("versions", JsonArray.of(versions)).build());
+  }
+
+  private static String indented(JsonObject content) {
+    return new String(content.indented(Update.MAX_FILE_BYTES).toByteArray(), UTF_8);
+  }
+
+  /** Returns the configuration in a file in the same form as its versions, or else its text. */
+  private static String text(byte[] file) {
+    try {
+      if (JsonValue.parse(file) instanceof JsonObject object) {
+        return indented(object.without(Update.VERSION_MEMBER));
+      }
+    } catch (JsonException e) {
+      // Shown as it is.
+    }
+    return new String(file, UTF_8);
+  }
+}

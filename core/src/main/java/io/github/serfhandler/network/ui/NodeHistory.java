@@ -1,0 +1,278 @@
+package io.github.serfhandler.network.ui;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.network.api.UserTags;
+import io.github.serfhandler.network.ui.Timeline.Kind;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Names;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Finds out what has changed between two readings of the members. Not thread-safe. */
+final class NodeHistory {
+  /**
+   * A node and its past. Immutable.
+   *
+   * @param since when its state changed, in milliseconds since 1970; 0 if it was so at the start
+   * @param downSince when the services that it announces as down changed, likewise
+   * @param isMissing whether the Serf agent does not know the node since its restart
+   */
+  record Row(Node node, long since, long downSince, boolean isMissing) {
+    boolean hasFailed() {
+      return node.status() == MemberStatus.FAILED;
+    }
+
+    /** Returns it for the page. */
+    JsonObject json() {
+      List<String> services = node.services().stream().map(ServiceRegistration::toString).toList();
+      List<JsonValue> tags = new ArrayList<>();
+      UserTags.of(node).forEach((key, value) -> tags.add(JsonValue.of(key + "=" + value)));
+      return JsonObject.builder()
+          .put("key", node.name())
+          .put("address", node.addr() == null ? "" : Addresses.text(node.addr()))
+          .put("port", node.member().port())
+          .put("since", since)
+          .put("state", isMissing && !hasFailed() ? "missing" : node.status().word())
+          .put("invalid", !node.problems().isEmpty())
+          .put("products", JsonArray.ofTexts(node.products()))
+          .put("services", JsonArray.ofTexts(services))
+          .put("down", JsonArray.ofTexts(List.copyOf(down(node))))
+          .put("tags", JsonArray.of(tags))
+          .build();
+    }
+  }
+
+  /** The time after which Serf removes a failed node as well. */
+  private static final long MISSING_MILLIS = Duration.ofDays(1).toMillis();
+
+  /** Of all nodes together, unless the agent knows more itself. */
+  private static final int MAX_NODES = 10_000;
+
+  private static final int MIN_MISSING = 1000;
+  private static final int MAX_SAVED_BYTES = 64 * 1024;
+  private static final int TIME_BYTES = 20;
+
+  /** Of more tags that change together, the timeline has only the names. */
+  private static final int MAX_VALUES = 2;
+
+  private static final int MAX_VALUE_CHARS = 40;
+
+  private final Timeline timeline;
+
+  /** When nodes failed or services went down, from an earlier process. */
+  private Map<String, Long> earlier = Map.of();
+
+  private Map<String, Row> rows = Map.of();
+  private boolean started;
+
+  /** When the agent answered again after a loss. */
+  private long agentReturned;
+
+  NodeHistory(Timeline timeline) {
+    this.timeline = timeline;
+  }
+
+  /**
+   * Returns since when nodes have failed and services are down, for {@link #restore}: the newest,
+   * as far as they have room.
+   */
+  JsonObject saved() {
+    Map<String, Long> times = new HashMap<>();
+    for (Row row : rows.values()) {
+      if (row.hasFailed() && row.since > 0) {
+        times.put(row.node.name(), row.since);
+      } else if (row.downSince > 0 && !down(row.node).isEmpty()) {
+        times.put(downKey(row.node), row.downSince);
+      }
+    }
+    List<Map.Entry<String, Long>> newest = new ArrayList<>(times.entrySet());
+    newest.sort(Map.Entry.comparingByValue(Comparator.reverseOrder()));
+    JsonObject.Builder saved = JsonObject.builder();
+    int room = MAX_SAVED_BYTES;
+    for (Map.Entry<String, Long> time : newest) {
+      room -= time.getKey().length() + TIME_BYTES;
+      if (room < 0) {
+        break;
+      }
+      saved.put(time.getKey(), time.getValue());
+    }
+    return saved.build();
+  }
+
+  /** Uses the times of an earlier process for what is still the same. */
+  void restore(JsonValue saved) {
+    Map<String, Long> times = new HashMap<>();
+    saved.asObject().members().forEach((key, time) -> times.put(key, time.asLong()));
+    earlier = times;
+  }
+
+  private static String downKey(Node node) {
+    return node.name() + " " + down(node);
+  }
+
+  /**
+   * Returns all nodes by name, in their natural order, and adds the changes to the timeline.
+   *
+   * @param isOtherAgent whether this is the first reading after the agent did not answer. It may
+   *     have restarted and forgotten nodes, which are then kept as missing.
+   * @param now milliseconds since 1970
+   */
+  Map<String, Row> update(Catalog catalog, boolean isOtherAgent, long now) {
+    agentReturned = isOtherAgent ? now : agentReturned;
+    Map<String, Row> next = new LinkedHashMap<>(catalog.nodes().size() * 2);
+    for (Node node : catalog.nodes()) {
+      Row before = rows.get(node.name());
+      if (before != null && !before.isMissing && before.node.equals(node)) {
+        next.put(node.name(), before);
+        continue;
+      }
+      long since = started ? now : 0;
+      long downSince = since;
+      if (!started && !earlier.isEmpty()) {
+        boolean hasFailed = node.status() == MemberStatus.FAILED;
+        since = hasFailed ? earlier.getOrDefault(node.name(), 0L) : 0;
+        downSince = earlier.getOrDefault(downKey(node), 0L);
+      }
+      if (before != null && !before.isMissing && before.node.status() == node.status()) {
+        since = before.since;
+        if (before.node.services().equals(node.services())
+            || down(before.node).equals(down(node))) {
+          downSince = before.downSince;
+        }
+        addTags(before.node, node, now);
+      } else if (started) {
+        addState(before, node, now);
+      }
+      next.put(node.name(), new Row(node, since, downSince, false));
+    }
+    int room = Math.max(MIN_MISSING, MAX_NODES - next.size());
+    for (Row row : rows.values()) {
+      if (next.containsKey(row.node.name()) || row.node.status() == MemberStatus.LEFT) {
+        continue;
+      }
+      if (!row.isMissing) {
+        timeline.add(Kind.LEFT, row.node.name(), "is no member any more", now);
+      }
+      if ((row.isMissing ? now - agentReturned < MISSING_MILLIS : isOtherAgent) && room-- > 0) {
+        long since = row.hasFailed() ? row.since : now;
+        next.put(
+            row.node.name(), row.isMissing ? row : new Row(row.node, since, row.downSince, true));
+      }
+    }
+    started = true;
+    earlier = Map.of();
+    rows = next;
+    return next;
+  }
+
+  private void addState(@Nullable Row before, Node node, long now) {
+    switch (node.status()) {
+      case ALIVE -> {
+        boolean returned = before != null && (before.hasFailed() || before.isMissing);
+        timeline.add(Kind.JOINED, node.name(), returned ? "came back" : "joined", now);
+      }
+      case FAILED -> timeline.add(Kind.FAILED, node.name(), "failed", now);
+      case LEFT -> timeline.add(Kind.LEFT, node.name(), "left", now);
+      default -> {} // It is leaving.
+    }
+  }
+
+  private void addTags(Node before, Node node, long now) {
+    if (!before.services().equals(node.services())) {
+      addHealth(down(node), down(before), node, "went down", now);
+      addHealth(down(before), down(node), node, "came back", now);
+      addServices(without(services(node), services(before)), "added", node, now);
+      addServices(without(services(before), services(node)), "removed", node, now);
+    }
+    for (String product : without(node.products(), before.products())) {
+      timeline.add(Kind.TAGS, node.name(), "joined the product " + product, now);
+    }
+    for (String product : without(before.products(), node.products())) {
+      timeline.add(Kind.TAGS, node.name(), "left the product " + product, now);
+    }
+    addUserTags(UserTags.of(before), UserTags.of(node), node.name(), now);
+  }
+
+  private void addServices(Set<String> services, String what, Node node, long now) {
+    if (!services.isEmpty()) {
+      timeline.add(Kind.TAGS, node.name(), what + " " + Names.of(services), now);
+    }
+  }
+
+  private void addUserTags(
+      Map<String, String> before, Map<String, String> now, String node, long time) {
+    Set<String> changed = new TreeSet<>(before.keySet());
+    changed.addAll(now.keySet());
+    changed.removeIf(tag -> Objects.equals(before.get(tag), now.get(tag)));
+    if (changed.size() > MAX_VALUES) {
+      timeline.add(Kind.TAGS, node, "changed the tags " + Names.of(changed), time);
+      return;
+    }
+    for (String tag : changed) {
+      String old = shortened(before.get(tag));
+      String value = shortened(now.get(tag));
+      String what =
+          value.isEmpty()
+              ? "lost the tag " + tag + "=" + old
+              : old.isEmpty()
+                  ? "got the tag " + tag + "=" + value
+                  : "changed %s from %s to %s".formatted(tag, old, value);
+      timeline.add(Kind.TAGS, node, what, time);
+    }
+  }
+
+  private static String shortened(@Nullable String value) {
+    return value == null ? "" : SafeText.shorten(value, MAX_VALUE_CHARS);
+  }
+
+  private static Set<String> without(Collection<String> all, Collection<String> others) {
+    Set<String> rest = new TreeSet<>(all);
+    others.forEach(rest::remove);
+    return rest;
+  }
+
+  /** Adds an entry for each service that is in one set and not in the other. */
+  private void addHealth(Set<String> in, Set<String> notIn, Node node, String what, long now) {
+    for (String service : in) {
+      if (!notIn.contains(service) && services(node).contains(service)) {
+        timeline.add(Kind.HEALTH, node.name(), ": " + service + " " + what, now);
+      }
+    }
+  }
+
+  /** Returns the services of a node that fail their checks or are drained. */
+  static Set<String> down(Node node) {
+    Set<String> services = new TreeSet<>();
+    for (ServiceRegistration service : node.services()) {
+      if (service.down()) {
+        services.add(service.toString());
+      }
+    }
+    return services;
+  }
+
+  private static Set<String> services(Node node) {
+    Set<String> services = new TreeSet<>();
+    for (ServiceRegistration service : node.services()) {
+      services.add(service.toString());
+    }
+    return services;
+  }
+}

@@ -1,0 +1,227 @@
+package io.github.serfhandler.network.ui;
+
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.Coordinate;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryEnd;
+import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.cluster.status.NodeStatus;
+import io.github.serfhandler.config.ConfigStatus;
+import io.github.serfhandler.config.ConfigStatus.KeyStatus;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.config.RolloutProgress.Place;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.legacy.LegacyStatusFormat;
+import io.github.serfhandler.config.publish.ConfigEvent;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks the other nodes through the Serf agent what they have. Each call takes some seconds.
+ * Confined to one thread, so that only one query runs at a time.
+ */
+final class OtherNodes {
+  private static final long COORDINATES_NANOS = Duration.ofMinutes(1).toNanos();
+
+  /** For each digit of the number of members, as gossip needs longer with them. */
+  private static final Duration TURNS_TIMEOUT = Duration.ofSeconds(2);
+
+  private final Supplier<SerfClient> agent;
+  private final System.Logger log;
+  private final LongSupplier nanoTime;
+  private @Nullable JsonValue coordinates;
+  private long coordinatesAt;
+
+  /** Creates it with a function that returns a new connection, which is closed after use. */
+  OtherNodes(Supplier<SerfClient> agent, LongSupplier nanoTime, System.Logger log) {
+    this.agent = agent;
+    this.log = log;
+    this.nanoTime = nanoTime;
+  }
+
+  /**
+   * Asks all nodes of a product for a key.
+   *
+   * @return {@code nodes}: {@code [NAME, VERSION, DRIFT, TIME]} of each that has answered, with -1
+   *     for no version, and the time when the node stored it in milliseconds since 1970, by its
+   *     clock; {@code silent}: the names of the others
+   */
+  JsonValue key(Snapshot snapshot, Key key) {
+    Set<String> silent = ofProduct(snapshot, key.product());
+    List<String> all = alive(snapshot);
+    Map<String, ConfigStatus> answers = new TreeMap<>();
+    List<String> first = new ArrayList<>(); // They know only the first format.
+    try (SerfClient client = agent.get()) {
+      ClusterQuery nodes = new ClusterQuery(client, all);
+      nodes
+          .all(question(key.toString()), silent)
+          .answers()
+          .forEach(
+              (name, answer) -> {
+                if (LegacyStatusFormat.isRequested(answer.text())) {
+                  first.add(name);
+                } else {
+                  add(name, answer, answers);
+                }
+              });
+      nodes
+          .only(question(LegacyStatusFormat.question(key.toString())), first)
+          .answers()
+          .forEach((name, answer) -> add(name, answer, answers));
+    }
+    silent.removeAll(answers.keySet());
+    List<JsonArray> rows = new ArrayList<>();
+    answers.forEach(
+        (name, answer) -> {
+          KeyStatus status = answer.key().orElse(KeyStatus.NONE);
+          rows.add(
+              JsonArray.of(
+                  JsonValue.of(name),
+                  JsonValue.of(status.version().map(Version::number).orElse(-1L)),
+                  JsonValue.of(drift(status)),
+                  JsonValue.of(status.time())));
+        });
+    return JsonObject.builder()
+        .put("nodes", JsonArray.of(rows))
+        .put("silent", JsonArray.ofTexts(List.copyOf(silent)))
+        .build();
+  }
+
+  /**
+   * Asks all nodes of a product for their part in its rollout. It has one at a time, which may be
+   * about several keys.
+   *
+   * @return {@code [NAME, TURN, POSITION]} of each that tells its {@link Place} in time
+   */
+  JsonValue turns(Snapshot snapshot, Key key) {
+    List<String> all = alive(snapshot);
+    // To its end, or Serf logs an error. So it is short, and the page asks again for who is late.
+    QueryRequest.Builder question =
+        QueryRequest.builder(NodeStatus.QUERY)
+            .timeout(TURNS_TIMEOUT.multipliedBy(String.valueOf(all.size()).length()))
+            .end(QueryEnd.TIMEOUT);
+    List<JsonArray> rows = new ArrayList<>();
+    try (SerfClient client = agent.get()) {
+      new ClusterQuery(client, all)
+          .only(question, ofProduct(snapshot, key.product()))
+          .answers()
+          .forEach(
+              (name, answer) -> place(name, answer, key).ifPresent(at -> rows.add(turn(name, at))));
+    }
+    return JsonArray.of(rows);
+  }
+
+  private static JsonArray turn(String name, Place place) {
+    return JsonArray.of(
+        JsonValue.of(name), JsonValue.of(place.turn()), JsonValue.of(place.position()));
+  }
+
+  private Optional<Place> place(String node, Payload answer, Key key) {
+    try {
+      return NodeStatus.parse(answer.bytes()).rollouts().stream()
+          .filter(rollout -> rollout.key().product().equals(key.product()))
+          // An answer may have no room for all keys; one that was taken back is there for a moment.
+          .min(Comparator.comparing(rollout -> !rollout.key().equals(key)))
+          .map(RolloutProgress::place)
+          .filter(place -> !place.equals(Place.UNKNOWN));
+    } catch (JsonException | RejectedException e) {
+      log.log(Level.DEBUG, "ignoring the answer of " + node + ": " + e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  /** Returns the alive nodes of a product. */
+  private static Set<String> ofProduct(Snapshot snapshot, String product) {
+    Set<String> names = new TreeSet<>();
+    for (Node node : snapshot.catalog().nodes()) {
+      if (node.status() == MemberStatus.ALIVE && node.products().contains(product)) {
+        names.add(node.name());
+      }
+    }
+    return names;
+  }
+
+  private static QueryRequest.Builder question(String subject) {
+    return QueryRequest.builder(ConfigEvent.STATUS.wireName()).payload(Payload.ofText(subject));
+  }
+
+  private void add(String node, Payload answer, Map<String, ConfigStatus> answers) {
+    try {
+      answers.put(node, ConfigStatus.parse(answer.bytes()));
+    } catch (RejectedException e) {
+      log.log(Level.DEBUG, "ignoring the answer of " + node + ": " + e.getMessage());
+    }
+  }
+
+  private static String drift(KeyStatus status) {
+    String rejected = status.rejected().map(number -> "rejected version " + number).orElse("");
+    return status.drift().isEmpty() || rejected.isEmpty()
+        ? status.drift() + rejected
+        : status.drift() + ", " + rejected;
+  }
+
+  private static List<String> alive(Snapshot snapshot) {
+    List<String> names = new ArrayList<>();
+    for (Node node : snapshot.catalog().nodes()) {
+      if (node.status() == MemberStatus.ALIVE) {
+        names.add(node.name());
+      }
+    }
+    return names;
+  }
+
+  /**
+   * Returns the network coordinates of the alive nodes: {@code [NAME, ADJUSTMENT, HEIGHT, X, Y,
+   * …]}, in microseconds. {@link Coordinate#distanceTo} says how to get a round-trip time.
+   */
+  JsonValue coordinates(Snapshot snapshot) {
+    JsonValue last = coordinates;
+    if (last != null && nanoTime.getAsLong() - coordinatesAt < COORDINATES_NANOS) {
+      return last;
+    }
+    List<JsonArray> rows = new ArrayList<>();
+    try (SerfClient client = agent.get()) {
+      for (String name : alive(snapshot)) {
+        client.coordinate(name).ifPresent(found -> rows.add(row(name, found)));
+      }
+    }
+    JsonArray result = JsonArray.of(rows);
+    coordinates = result;
+    coordinatesAt = nanoTime.getAsLong();
+    return result;
+  }
+
+  private static JsonArray row(String name, Coordinate coordinate) {
+    List<JsonValue> row = new ArrayList<>();
+    row.add(JsonValue.of(name));
+    row.add(micros(coordinate.adjustment()));
+    row.add(micros(coordinate.height()));
+    coordinate.vec().forEach(value -> row.add(micros(value)));
+    return JsonArray.of(row);
+  }
+
+  private static JsonValue micros(double seconds) {
+    return JsonValue.of(Math.round(seconds * 1e6));
+  }
+}

@@ -1,0 +1,94 @@
+package io.github.serfhandler.network.ui;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.Utf8Buffer;
+import io.github.serfhandler.util.http.ServerResponse;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * What the page shows at one time, in sections. Thread-safe.
+ *
+ * <p>With thousands of nodes a section has megabytes of JSON. It is written only when a page asks
+ * for it, and pages that ask for the same sections get the same answer.
+ */
+final class Overview {
+  private static final int MAX_ANSWERS = 2;
+
+  /**
+   * A section; two are equal if their contents are. Immutable.
+   *
+   * @param content what the JSON is made of
+   * @param writer appends the JSON
+   */
+  record Section(Object content, Consumer<Utf8Buffer> writer) {
+    static Section of(JsonValue json) {
+      return new Section(json, json::writeTo);
+    }
+
+    /** Returns a section with a list. */
+    static <T> Section of(List<T> items, Function<T, JsonValue> json) {
+      return new Section(
+          items,
+          out -> {
+            char before = '[';
+            for (T item : items) {
+              json.apply(item).writeTo(out.ascii(before));
+              before = ',';
+            }
+            out.ascii(before == '[' ? "[]" : "]");
+          });
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Section section && content.equals(section.content);
+    }
+
+    @Override
+    public int hashCode() {
+      return content.hashCode();
+    }
+  }
+
+  private final Map<String, Section> sections;
+
+  /** The last answers, by the names of their sections. */
+  @GuardedBy("this")
+  private final Map<Set<String>, ServerResponse> answers = new LinkedHashMap<>();
+
+  Overview(Map<String, Section> sections) {
+    this.sections = Map.copyOf(sections);
+  }
+
+  Map<String, Section> sections() {
+    return sections;
+  }
+
+  /** Returns an answer with the index of this state and some of its sections. */
+  synchronized ServerResponse answer(long index, Set<String> names) {
+    ServerResponse known = answers.get(names);
+    if (known != null) {
+      return known;
+    }
+    Utf8Buffer out = new Utf8Buffer().ascii("{\"index\":").ascii(Long.toString(index));
+    for (String name : names) {
+      out.ascii(",\"").ascii(name).ascii("\":");
+      Objects.requireNonNull(sections.get(name)).writer().accept(out);
+    }
+    ServerResponse answer =
+        new ServerResponse(
+            200, "application/json", StaticFiles.HEADERS, out.ascii('}').toByteArray());
+    if (answers.size() >= MAX_ANSWERS) {
+      answers.remove(answers.keySet().iterator().next());
+    }
+    answers.put(names, answer);
+    return answer;
+  }
+}

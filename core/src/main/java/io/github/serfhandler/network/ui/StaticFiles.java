@@ -1,0 +1,136 @@
+package io.github.serfhandler.network.ui;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.util.Sha256;
+import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.ServerRequest;
+import io.github.serfhandler.util.http.ServerResponse;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32;
+
+/** The files of the web page, each loaded when it is first requested. Thread-safe. */
+final class StaticFiles {
+  /** The folder of the files in the URL. */
+  static final String FOLDER = "/ui/";
+
+  /** The headers of files and data. */
+  static final Map<String, String> HEADERS =
+      Map.of(
+          "Cache-Control", "no-cache",
+          "Referrer-Policy", "no-referrer",
+          "X-Content-Type-Options", "nosniff");
+
+  private static final Map<String, String> TYPES =
+      Map.of(
+          "index.html", "text/html; charset=utf-8",
+          "start.html", "text/html; charset=utf-8",
+          "dashboard.css", "text/css; charset=utf-8",
+          "icon.svg", "image/svg+xml");
+
+  private static final Set<String> SCRIPTS =
+      Set.of(
+          "config.js",
+          "dashboard.js",
+          "html.js",
+          "local.js",
+          "model.js",
+          "network.js",
+          "nodes.js",
+          "problems.js",
+          "rollouts.js",
+          "services.js",
+          "state.js",
+          "text.js",
+          "preact/preact.umd.js",
+          "preact/hooks.umd.js");
+
+  /**
+   * Only files of this server are used, no text becomes HTML, and no other page can contain this
+   * one.
+   */
+  private static final String POLICY =
+      "default-src 'none'; script-src 'self'%s; style-src 'self'; img-src 'self'; connect-src 'self';"
+          + " base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
+          + " require-trusted-types-for 'script'; trusted-types 'none'";
+
+  /** A script inside a page, which runs before the page knows where its files are. */
+  private static final Pattern INLINE_SCRIPT = Pattern.compile("<script>(.*)</script>");
+
+  private final Map<String, ServerResponse> responses = new ConcurrentHashMap<>();
+
+  /** Answers a request for a file. */
+  CompletionStage<ServerResponse> get(ServerRequest request) {
+    String path = request.path().substring(FOLDER.length());
+    return file(request, path.isEmpty() ? "index.html" : path);
+  }
+
+  /**
+   * Leads from an address above the folder to the page. A browser gets a page that does so: only it
+   * knows the path that a proxy has replaced, and whether that ends with a slash.
+   */
+  CompletionStage<ServerResponse> enter(ServerRequest request, String page) {
+    return request.header("Accept").orElse("").startsWith("text/html,application/xhtml+xml")
+        ? file(request, page)
+        : new ServerResponse(302, "text/plain", Map.of("Location", "ui/"), new byte[0]).now();
+  }
+
+  private CompletionStage<ServerResponse> file(ServerRequest request, String name) {
+    String type = SCRIPTS.contains(name) ? "text/javascript; charset=utf-8" : TYPES.get(name);
+    if (type == null) {
+      throw new HttpException(404, "there is nothing at this path");
+    }
+    ServerResponse response = responses.computeIfAbsent(name, unused -> load(name, type));
+    Map<String, String> headers = response.headers();
+    return request.header("If-None-Match").orElse("").equals(headers.get("ETag"))
+        ? new ServerResponse(304, type, headers, new byte[0]).now()
+        : response.now();
+  }
+
+  /** Returns what changes with any script, so that a page sees that it is old. */
+  static String version() {
+    StringBuilder tags = new StringBuilder();
+    new TreeSet<>(SCRIPTS).forEach(name -> tags.append(load(name, "").headers().get("ETag")));
+    return Integer.toHexString(tags.toString().hashCode());
+  }
+
+  private static ServerResponse load(String name, String type) {
+    try (InputStream file = StaticFiles.class.getResourceAsStream(name)) {
+      if (file == null) {
+        throw new IOException(name + " is missing in the program");
+      }
+      byte[] content = file.readAllBytes();
+      CRC32 checksum = new CRC32();
+      checksum.update(content);
+      Map<String, String> headers = new HashMap<>(HEADERS);
+      headers.put("ETag", "W/\"" + Long.toHexString(checksum.getValue()) + '"');
+      headers.put(
+          "Content-Security-Policy",
+          POLICY.formatted(name.endsWith(".html") ? inlineScript(content) : ""));
+      return new ServerResponse(200, type, headers, content);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns what allows the inline script of a page, and no other one. */
+  private static String inlineScript(byte[] page) {
+    Matcher script = INLINE_SCRIPT.matcher(new String(page, UTF_8));
+    if (!script.find()) {
+      return "";
+    }
+    byte[] hash = Sha256.of(script.group(1).getBytes(UTF_8));
+    return " 'sha256-" + Base64.getEncoder().encodeToString(hash) + "'";
+  }
+}

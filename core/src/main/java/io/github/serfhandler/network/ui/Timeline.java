@@ -1,0 +1,274 @@
+package io.github.serfhandler.network.ui;
+
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonText;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The last changes in the cluster, the newest first. Not thread-safe. Times are in milliseconds
+ * since 1970.
+ *
+ * <p>Equal changes are one entry if less than 10 seconds are between them, and less than 10 minutes
+ * if they have the same subject. So a node that fails again and again does not hide the others: its
+ * entry says how often.
+ */
+final class Timeline {
+  static final int MAX_ENTRIES = 150;
+
+  private static final long JOIN_MILLIS = Duration.ofSeconds(10).toMillis();
+  private static final long REPEATED_MILLIS = Duration.ofMinutes(10).toMillis();
+  private static final int MAX_NAMES = 3;
+  private static final int MAX_BYTES = 64 * 1024;
+
+  /** Of an entry without its texts. */
+  private static final int ENTRY_BYTES = 100;
+
+  /** What has changed. */
+  enum Kind {
+    JOINED,
+    FAILED,
+    LEFT,
+    HEALTH,
+    TAGS,
+    CONFIG,
+    FILE,
+    AGENT,
+    PROBLEM,
+    SOLVED
+  }
+
+  /**
+   * The same change of one or more subjects. It keeps the first three names, as the page shows
+   * them, and counts the others: the names of a large fleet would fill the memory.
+   */
+  private static final class TimelineEntry {
+    final Kind kind;
+    final String what;
+    final List<String> names = new ArrayList<>(MAX_NAMES);
+    final long first;
+    long last;
+    int others;
+
+    /** How often it has happened; 0 if an earlier version has not counted that. */
+    long times;
+
+    /** The others, as long as they have to be told apart. */
+    @Nullable HashSetOfInts counted;
+
+    TimelineEntry(Kind kind, String what, long time) {
+      this.kind = kind;
+      this.what = what;
+      this.first = time;
+      this.last = time;
+    }
+
+    boolean isOnlyAbout(String subject) {
+      return others == 0 && names.size() == 1 && names.get(0).equals(subject);
+    }
+
+    void add(String subject) {
+      if (names.contains(subject)) {
+        return;
+      }
+      if (names.size() < MAX_NAMES) {
+        names.add(subject);
+        return;
+      }
+      if (counted == null) {
+        counted = new HashSetOfInts();
+      }
+      others += counted.add(subject.hashCode()) ? 1 : 0;
+    }
+
+    private String subjects() {
+      return String.join(", ", names) + (others == 0 ? "" : " and " + others + " more");
+    }
+
+    int bytes() {
+      return ENTRY_BYTES + what.length() + names.stream().mapToInt(String::length).sum();
+    }
+
+    JsonObject json() {
+      JsonObject.Builder json =
+          JsonObject.builder()
+              .put("kind", kind.name().toLowerCase(Locale.ROOT))
+              .put(
+                  "text", subjects() + (what.isEmpty() || what.startsWith(":") ? what : " " + what))
+              .put("first", first)
+              .put("last", last);
+      if (others == 0 && names.size() == 1) {
+        json.put("about", names.get(0)).put("times", times);
+      }
+      return json.build();
+    }
+
+    /** Returns all that {@link #parse} needs. */
+    JsonObject saved() {
+      return JsonObject.builder()
+          .put("kind", kind.name())
+          .put("what", what)
+          .put("subjects", JsonArray.ofTexts(names))
+          .put("others", others)
+          .put("times", times)
+          .put("first", first)
+          .put("last", last)
+          .build();
+    }
+
+    static TimelineEntry parse(JsonValue saved) {
+      TimelineEntry entry =
+          new TimelineEntry(
+              Kind.valueOf(saved.required("kind").asText()),
+              saved.required("what").asText(),
+              saved.required("first").asLong());
+      entry.last = saved.required("last").asLong();
+      entry.others = saved.member("others").map(JsonValue::asLong).orElse(0L).intValue();
+      entry.times = saved.member("times").map(JsonValue::asLong).orElse(0L);
+      for (JsonValue subject : saved.required("subjects").asArray()) {
+        if (subject instanceof JsonText name) {
+          entry.add(name.asText());
+        } else { // See HistoryFile.
+          entry.others += (int) subject.asLong();
+        }
+      }
+      return entry;
+    }
+  }
+
+  /** A set that needs about 10 bytes for each element. */
+  private static final class HashSetOfInts {
+    private int[] table = new int[64];
+    private int size;
+
+    /** Returns whether the element is new. */
+    boolean add(int element) {
+      int value = element == 0 ? 1 : element; // 0 marks a free place.
+      int at = place(table, value);
+      if (table[at] == value) {
+        return false;
+      }
+      table[at] = value;
+      size++;
+      if (size * 2 > table.length) {
+        int[] larger = new int[table.length * 2];
+        for (int one : table) {
+          if (one != 0) {
+            larger[place(larger, one)] = one;
+          }
+        }
+        table = larger;
+      }
+      return true;
+    }
+
+    /** Returns where a value is, or where it belongs. */
+    private static int place(int[] table, int value) {
+      int at = (value * 0x9e3779b9) >>> 7 & (table.length - 1);
+      while (table[at] != 0 && table[at] != value) {
+        at = (at + 1) & (table.length - 1);
+      }
+      return at;
+    }
+  }
+
+  /** The newest last. */
+  private final List<TimelineEntry> entries = new ArrayList<>();
+
+  /** The problems of the last call of {@link #follow}. */
+  private Set<String> problems = Set.of();
+
+  /** The result of {@link #json} until the next change. */
+  private @Nullable JsonArray shown;
+
+  /** Adds a change, such as {@code web1} and {@code failed}, or {@code : shop/web went down}. */
+  void add(Kind kind, String subject, String what, long now) {
+    shown = null;
+    for (int i = entries.size() - 1; i >= 0; i--) {
+      TimelineEntry entry = entries.get(i);
+      long join = entry.isOnlyAbout(subject) ? REPEATED_MILLIS : JOIN_MILLIS;
+      if (entry.kind == kind && entry.what.equals(what) && now - entry.last < join) {
+        entry.add(subject);
+        entry.last = now;
+        entry.times += entry.times > 0 ? 1 : 0;
+        entries.add(entries.remove(i));
+        return;
+      }
+    }
+    for (TimelineEntry entry : entries) {
+      if (now - entry.last >= JOIN_MILLIS) {
+        entry.counted = null;
+      }
+    }
+    TimelineEntry entry = new TimelineEntry(kind, what, now);
+    entry.add(subject);
+    entry.times = 1;
+    entries.add(entry);
+    removeOldest();
+  }
+
+  /**
+   * Adds the problems of a node that have begun or ended since the last call. Those of other nodes
+   * are known only while somebody looks.
+   */
+  void follow(List<Problem> found, long now) {
+    Set<String> present = new HashSet<>();
+    for (Problem problem : found) {
+      if (present.add(problem.text())
+          && !problems.contains(problem.text())
+          && now - problem.since() < JOIN_MILLIS) {
+        add(Kind.PROBLEM, problem.text(), "", now);
+      }
+    }
+    for (String problem : problems) {
+      if (!present.contains(problem)) {
+        add(Kind.SOLVED, problem, "– solved", now);
+      }
+    }
+    problems = present;
+  }
+
+  private void removeOldest() {
+    int bytes = entries.stream().mapToInt(TimelineEntry::bytes).sum();
+    while (entries.size() > 1 && (entries.size() > MAX_ENTRIES || bytes > MAX_BYTES)) {
+      bytes -= entries.remove(0).bytes();
+    }
+  }
+
+  /** Returns the entries for {@link #restore}. */
+  JsonArray saved() {
+    return JsonArray.of(entries.stream().map(TimelineEntry::saved).toList());
+  }
+
+  /** Adds the entries of an earlier process. */
+  void restore(JsonValue saved) {
+    shown = null;
+    for (JsonValue entry : saved.asArray()) {
+      entries.add(TimelineEntry.parse(entry));
+    }
+    removeOldest();
+  }
+
+  /** Returns the entries, the newest first. */
+  JsonArray json() {
+    JsonArray known = shown;
+    if (known != null) {
+      return known;
+    }
+    List<JsonObject> newestFirst = new ArrayList<>();
+    for (int i = entries.size() - 1; i >= 0; i--) {
+      newestFirst.add(entries.get(i).json());
+    }
+    known = JsonArray.of(newestFirst);
+    shown = known;
+    return known;
+  }
+}

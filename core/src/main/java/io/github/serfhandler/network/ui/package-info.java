@@ -1,0 +1,8 @@
+/**
+ * The dashboard: a web page that shows the cluster, and the data for it. {@code app.wiring} passes
+ * each snapshot to it.
+ */
+@NullMarked
+package io.github.serfhandler.network.ui;
+
+import org.jspecify.annotations.NullMarked;

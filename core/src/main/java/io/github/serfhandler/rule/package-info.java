@@ -1,8 +1,0 @@
-/**
- * Validates configuration by a JSON Schema or a program before it is stored, and runs commands
- * after it has changed.
- */
-@NullMarked
-package io.github.serfhandler.rule;
-
-import org.jspecify.annotations.NullMarked;

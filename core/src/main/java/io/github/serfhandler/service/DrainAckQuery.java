@@ -1,0 +1,149 @@
+package io.github.serfhandler.service;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.tags.ServiceTags;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * A Serf query that asks all nodes whether their files and load balancers have taken services of a
+ * node out of use, or use them again. Immutable.
+ *
+ * @param node the name of the node
+ * @param services its services as in the tag {@code svc}; empty for all
+ * @param inUse what the sender waits for: true if they should be in use
+ */
+public record DrainAckQuery(String node, List<String> services, boolean inUse) {
+  /** The name of the query. */
+  public static final String NAME = "service_use";
+
+  /**
+   * The end of the reason why a service stays in use though it is out of service: so do all others.
+   */
+  public static final String KEPT = "because all its instances are out of service";
+
+  /** The answer of a node that has nothing to do. */
+  public static final String DONE = "ok";
+
+  /** Before the reason in other answers, to tell them from those of other programs. */
+  private static final String NOT_YET = "not yet: ";
+
+  public DrainAckQuery {
+    services = List.copyOf(services);
+  }
+
+  /** Returns the payload that {@link #parse} reads. */
+  public byte[] payload() {
+    return JsonObject.builder()
+        .put("node", node)
+        .put("services", JsonArray.ofTexts(services))
+        .put("use", inUse)
+        .build()
+        .compact()
+        .getBytes(UTF_8);
+  }
+
+  /**
+   * Reads the payload of a query.
+   *
+   * @throws JsonException if it is not valid
+   */
+  public static DrainAckQuery parse(byte[] payload) {
+    JsonValue query = JsonValue.parseMessage(payload);
+    List<String> services = new ArrayList<>();
+    query.required("services").asArray().forEach(service -> services.add(service.asText()));
+    return new DrainAckQuery(
+        query.required("node").asText(), services, query.required("use").asBoolean());
+  }
+
+  /**
+   * Returns the answer of a node.
+   *
+   * @param snapshot what it knows about the cluster
+   * @param pending returns why a file or a program of it may be older than the snapshot; empty if
+   *     all are up to date
+   */
+  public String answer(Snapshot snapshot, Supplier<String> pending) {
+    List<String> wanted = new ArrayList<>(services);
+    wanted.removeIf(one -> !snapshot.subscription().sees(product(one), name(one)));
+    if (wanted.isEmpty() && !services.isEmpty()) {
+      return DONE; // This node has nothing to do with them.
+    }
+    Node found = snapshot.node(node).orElse(null);
+    if (found == null) {
+      return inUse ? NOT_YET + "its Serf agent does not know " + node : DONE;
+    }
+    boolean seen = false;
+    for (ServiceRegistration service : found.services()) {
+      if ((services.isEmpty() || wanted.remove(service.toString()))
+          && snapshot.subscription().sees(service.product(), service.service())) {
+        seen = true;
+        boolean used =
+            snapshot
+                .view()
+                .instances(service.product(), service.service())
+                .contains(found.instance(service));
+        if (used != inUse) {
+          return NOT_YET + service + (used ? used(service, snapshot) : unused(service, found));
+        }
+      }
+    }
+    if (inUse && !wanted.isEmpty()) {
+      return NOT_YET + wanted.get(0) + " is not known yet";
+    }
+    String reason = seen ? pending.get() : "";
+    return reason.isEmpty() ? DONE : NOT_YET + reason;
+  }
+
+  /** Returns whether it asks about a service, as in {@code shop/web}. */
+  public boolean isAbout(String service) {
+    return services.isEmpty()
+        || services.stream().anyMatch(one -> service.equals(product(one) + "/" + name(one)));
+  }
+
+  private static String product(String service) {
+    return service.substring(0, Math.max(0, service.indexOf('/')));
+  }
+
+  private static String name(String service) {
+    return ServiceTags.withoutPort(service.substring(service.indexOf('/') + 1));
+  }
+
+  private String used(ServiceRegistration service, Snapshot snapshot) {
+    boolean isRetained =
+        snapshot.view().retained().stream()
+            .anyMatch(
+                one ->
+                    one.instance().node().equals(node)
+                        && one.service().equals(service.service())
+                        && one.product().equals(service.product()));
+    return isRetained
+        ? " stays in use: the mass-loss guard keeps it, as its node is out of sight"
+        : service.down() ? " stays in use, " + KEPT : " is still in use";
+  }
+
+  private static String unused(ServiceRegistration service, Node node) {
+    return node.status() == MemberStatus.ALIVE
+        ? " is not in use yet" + (service.down() ? ": its node still says that it is down" : "")
+        : " is not in use: its Serf agent says that %s has %s; check the network between them"
+            .formatted(node.name(), node.status().word());
+  }
+
+  /** Returns what the node of an answer still has to do; empty for all other answers. */
+  public static Optional<String> reason(String answer) {
+    return answer.startsWith(NOT_YET)
+        ? Optional.of(answer.substring(NOT_YET.length()))
+        : Optional.empty();
+  }
+}

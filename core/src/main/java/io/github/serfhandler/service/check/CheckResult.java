@@ -1,0 +1,39 @@
+package io.github.serfhandler.service.check;
+
+import io.github.serfhandler.client.SafeText;
+
+/**
+ * The result of one run of a check. Immutable.
+ *
+ * @param status never {@link HealthStatus#PENDING}, but without meaning if there is a problem
+ * @param output one line that explains the status
+ * @param problem why the check could not run, which says nothing about the service; otherwise empty
+ */
+public record CheckResult(HealthStatus status, String output, String problem) {
+  private static final int MAX_OUTPUT = 500;
+
+  public CheckResult {
+    output = line(output);
+    problem = line(problem);
+  }
+
+  private static String line(String text) {
+    String start = text.substring(0, Math.min(text.length(), 2 * MAX_OUTPUT));
+    return SafeText.shorten(SafeText.replace(start, ' ').strip(), MAX_OUTPUT);
+  }
+
+  /** Returns the result of a run. */
+  public static CheckResult of(HealthStatus status, String output) {
+    return new CheckResult(status, output, "");
+  }
+
+  /** Returns the result that an application reports, without what looks like a password. */
+  public static CheckResult reported(HealthStatus status, String output) {
+    return of(status, CheckSecrets.withoutPasswords(line(output)));
+  }
+
+  /** Returns the result of a check that could not run. */
+  public static CheckResult problem(String problem) {
+    return new CheckResult(HealthStatus.CRITICAL, "", problem);
+  }
+}

@@ -1,0 +1,568 @@
+package io.github.serfhandler.service.check;
+
+import io.github.serfhandler.exec.ProgramRunner;
+import io.github.serfhandler.service.check.Probe.Verdict;
+import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.OpenFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.LinkedTransferQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs checks concurrently: none waits for a check of another user, however long that takes.
+ * Confined to one thread, but for {@link #wakeup} and {@link #close}.
+ *
+ * <p>That thread does the traffic of all {@linkplain Probe probes}, so that one that hangs costs
+ * some kilobytes. A program, and the lookup of a name, need a thread of their own. The time for a
+ * lookup is not taken from that of the service. If it fails or takes longer than the timeout, the
+ * last addresses of the name count; without any, the check cannot run.
+ *
+ * <p>Each unprivileged user has a {@link UserQuota} of connections and of lookups, so that checks
+ * that hang cannot use up memory, file descriptors or threads. A check that has waited for a
+ * connection for its interval, or for a minute, cannot run. Only the settings can define programs.
+ */
+public final class CheckRunner implements Closeable {
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+
+  /** More programs wait for the first ones. Two threads and a process each are needed. */
+  private static final int MAX_PROGRAMS = 512;
+
+  private static final int MAX_LOOKUPS = 256;
+  private static final int MAX_LOOKUPS_PER_USER = 32;
+  private static final int MAX_CONNECTIONS_PER_USER = 256;
+
+  /** The checks of a user get at most one part of this many of the file descriptors. */
+  private static final int FILES_SHARE = 8;
+
+  /** Also bounds the queue, in which checks stay after they were deregistered. */
+  private static final long MAX_QUEUED_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private static final int MAX_KNOWN_NAMES = 4096;
+  private static final long THREAD_SECONDS = 20;
+  private static final long MAX_WAIT_NANOS = Duration.ofDays(1).toNanos();
+
+  /** A pause of this process that is not taken from the time of the services. */
+  private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();
+
+  /** An address of this machine refuses at once, if it does. */
+  private static final long REFUSAL_NANOS = Duration.ofSeconds(1).toNanos();
+
+  /** The longest time for {@link #close}. */
+  public static final Duration CLOSE_TIMEOUT = ProgramRunner.END.plusSeconds(1);
+
+  private final Function<String, List<InetAddress>> resolver;
+  private final ProgramRunner programs = new ProgramRunner();
+  private final ThreadPoolExecutor programThreads = threads("check", MAX_PROGRAMS);
+  private final ThreadPoolExecutor lookupThreads = threads("check-lookup", MAX_LOOKUPS);
+
+  /** What other threads have for the one that uses this. */
+  private final Queue<Runnable> events = new ConcurrentLinkedQueue<>();
+
+  private volatile boolean isWoken;
+  private volatile @Nullable Selector selector;
+  private final Set<Traffic> open = new HashSet<>();
+  private final UserQuota<Traffic> connectionQuota;
+  private final UserQuota<Lookup> lookupQuota = new UserQuota<>(MAX_LOOKUPS_PER_USER);
+
+  /** When the thread last began to look at what has arrived. */
+  private long resumed = System.nanoTime();
+
+  /** The names that are being looked up, with the checks that wait for them. */
+  private final Map<String, Set<Traffic>> lookups = new HashMap<>();
+
+  private final Map<String, List<InetAddress>> knownNames =
+      new LinkedHashMap<>() {
+        private static final long serialVersionUID = 1;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, List<InetAddress>> eldest) {
+          return size() > MAX_KNOWN_NAMES;
+        }
+      };
+
+  public CheckRunner() {
+    this(CheckRunner::addresses);
+  }
+
+  /**
+   * Creates a runner without threads.
+   *
+   * @param resolver returns the addresses of a host; none if they are unknown. It may take long.
+   */
+  CheckRunner(Function<String, List<InetAddress>> resolver) {
+    this(resolver, OpenFiles.connections(MAX_CONNECTIONS_PER_USER, FILES_SHARE));
+  }
+
+  CheckRunner(Function<String, List<InetAddress>> resolver, int connectionsPerUser) {
+    this.resolver = resolver;
+    this.connectionQuota = new UserQuota<>(connectionsPerUser);
+  }
+
+  /** Returns an executor that starts a thread only when no other one is free. */
+  private static ThreadPoolExecutor threads(String name, int max) {
+    LinkedTransferQueue<Runnable> queue =
+        new LinkedTransferQueue<>() {
+          private static final long serialVersionUID = 1;
+
+          @Override
+          public boolean offer(Runnable task) {
+            return tryTransfer(task);
+          }
+        };
+    return new ThreadPoolExecutor(
+        0,
+        max,
+        THREAD_SECONDS,
+        TimeUnit.SECONDS,
+        queue,
+        task -> {
+          Thread thread = new Thread(task, name);
+          thread.setDaemon(true);
+          return thread;
+        },
+        (task, full) -> queue.put(task));
+  }
+
+  /**
+   * Starts a run of a check.
+   *
+   * @param owner who has registered the check
+   * @param announced where others look for the service; null if nobody knows. If this machine has
+   *     the address, a service that only works at a loopback address fails
+   * @param done takes the result, on any thread
+   */
+  public void start(
+      CheckSpec spec,
+      Owner owner,
+      @Nullable InetSocketAddress announced,
+      Consumer<CheckResult> done) {
+    Probe probe = spec.probe();
+    if (probe != null) {
+      Traffic traffic = new Traffic(spec, owner, probe, announced, done);
+      open.add(traffic);
+      connectionQuota.add(owner, traffic);
+      startWaiting();
+      return;
+    }
+    try {
+      programThreads.execute(() -> run(spec, done));
+    } catch (OutOfMemoryError e) { // No thread.
+      done.accept(CheckResult.problem(e.getMessage() + "; raise the limits of serf-handler"));
+    }
+  }
+
+  /** Starts the checks and lookups that the quotas of their users allow now. */
+  private void startWaiting() {
+    while (true) {
+      Traffic traffic = connectionQuota.next();
+      Lookup lookup = traffic == null ? lookupQuota.next() : null;
+      if (traffic != null) {
+        traffic.start();
+      } else if (lookup != null) {
+        resolve(lookup);
+      } else {
+        return;
+      }
+    }
+  }
+
+  private void run(CheckSpec spec, Consumer<CheckResult> done) {
+    try {
+      done.accept(ProgramCheck.run(spec, programs));
+    } catch (InterruptedException e) {
+      // Closed.
+    } catch (RuntimeException | Error e) { // For example no memory, or no thread.
+      done.accept(fault(spec, e));
+    }
+  }
+
+  private static CheckResult fault(CheckSpec spec, Throwable fault) {
+    if (fault instanceof OutOfMemoryError) {
+      return CheckResult.problem(fault.getMessage() + "; raise the limits of serf-handler");
+    }
+    LOG.log(Level.ERROR, "internal error in the check " + spec.id(), fault);
+    return CheckResult.problem(CheckSecrets.hide(spec, fault.toString()));
+  }
+
+  /** Ends {@link #work} soon. */
+  public void wakeup() {
+    isWoken = true;
+    Selector current = selector;
+    if (current != null) {
+      Selector unused = current.wakeup();
+    }
+  }
+
+  /** Continues all checks until something has happened, or the time is over. */
+  public void work(long nanos) throws IOException {
+    Selector current = selector();
+    long begin = System.nanoTime();
+    extend(begin - resumed); // Other checks needed this thread.
+    long wait = isWoken ? 0 : nanos;
+    for (Traffic one : open) {
+      wait = Math.min(wait, one.deadline - begin);
+    }
+    if (wait <= 0) {
+      wait = 0;
+      int unused = current.selectNow();
+    } else {
+      wait = Math.min(wait, MAX_WAIT_NANOS);
+      int unused = current.select(wait / 1_000_000 + 1);
+    }
+    resumed = System.nanoTime();
+    extend(resumed - begin - wait); // The machine was busy, or this process stopped.
+    isWoken = false;
+    for (Runnable event = events.poll(); event != null; event = events.poll()) {
+      event.run();
+    }
+    // What has arrived counts, however late this thread is.
+    List<SelectionKey> ready = List.copyOf(current.selectedKeys());
+    current.selectedKeys().clear();
+    ready.forEach(key -> ((Traffic) key.attachment()).proceed());
+    for (Traffic one : List.copyOf(open)) {
+      if (one.deadline - resumed <= 0) {
+        one.expire();
+      }
+    }
+    startWaiting();
+  }
+
+  /** Gives all services more time after a pause of this thread. */
+  private void extend(long pause) {
+    if (pause >= PAUSE_NANOS) {
+      open.forEach(one -> one.deadline += pause);
+    }
+  }
+
+  private Selector selector() throws IOException {
+    Selector current = selector;
+    if (current == null) {
+      current = Selector.open();
+      selector = current;
+    }
+    return current;
+  }
+
+  private static String refusal(InetSocketAddress announced) {
+    return "it works at %s alone, but others look for it at %s, which refuses connections; let it listen on 0.0.0.0"
+        .formatted(
+            HostPort.LOCALHOST, Addresses.text(announced.getAddress()) + ":" + announced.getPort());
+  }
+
+  /** The traffic for one run of a check that asks a server. */
+  private final class Traffic {
+    private final CheckSpec spec;
+    private final Owner owner;
+    private final @Nullable InetSocketAddress announced;
+    private final Consumer<CheckResult> done;
+
+    /** What it asks now: that of the check, one after a redirect, or the announced address. */
+    private Probe probe;
+
+    /** Whether it asks the service at a loopback address. */
+    private boolean isInside;
+
+    /** The result from there, while it connects to the announced address. */
+    private @Nullable CheckResult inside;
+
+    private Deque<InetAddress> addresses = new ArrayDeque<>();
+
+    /** The lookup for which it waits; null if it does not. */
+    private @Nullable Lookup lookup;
+
+    private Probe.@Nullable Link link;
+
+    /** When the time for the service is over, for the lookup of its name, or for the quota. */
+    private long deadline;
+
+    private long left;
+
+    Traffic(
+        CheckSpec spec,
+        Owner owner,
+        Probe probe,
+        @Nullable InetSocketAddress announced,
+        Consumer<CheckResult> done) {
+      this.spec = spec;
+      this.owner = owner;
+      this.probe = probe;
+      this.announced = announced;
+      this.done = done;
+      this.left = spec.timeout().toNanos();
+      this.deadline = System.nanoTime() + Math.min(spec.period().toNanos(), MAX_QUEUED_NANOS);
+    }
+
+    void start() {
+      String host = probe.place().getHostString();
+      InetAddress literal = Addresses.parse(host.replaceAll("^\\[|]$", ""));
+      if (literal == null) {
+        deadline = System.nanoTime() + spec.timeout().toNanos();
+        Lookup wanted = new Lookup(host, this);
+        lookup = wanted;
+        if (!join(wanted)) {
+          lookupQuota.add(owner, wanted);
+        }
+      } else {
+        connect(List.of(literal));
+      }
+    }
+
+    /** Takes the addresses of the host; none if they are unknown. */
+    void connect(List<InetAddress> found) {
+      lookup = null;
+      if (found.isEmpty()) {
+        end(
+            CheckResult.problem(
+                "cannot resolve the name of %s; write an IP address, or repair the resolver"
+                    .formatted(CheckSecrets.withoutSecrets(spec.target().get(0)))));
+        return;
+      }
+      deadline = System.nanoTime() + left;
+      addresses = new ArrayDeque<>(found);
+      next(new IOException("no address"));
+    }
+
+    /** Tries the next address. */
+    private void next(IOException failure) {
+      close();
+      InetAddress address = addresses.poll();
+      if (address == null && inside != null && failure instanceof ConnectException) {
+        end(CheckResult.of(HealthStatus.CRITICAL, refusal(probe.place())));
+        return;
+      } else if (address == null) {
+        fail(Objects.requireNonNullElse(failure.getMessage(), "the connection was closed"));
+        return;
+      }
+      Selector events;
+      Probe.Link opened;
+      try {
+        events = selector();
+        opened = probe.open(spec.options());
+      } catch (IOException e) { // Too many open files: the service is not at fault.
+        end(
+            CheckResult.problem(
+                "cannot open a connection: "
+                    + e.getMessage()
+                    + "; raise the limits of serf-handler"));
+        return;
+      }
+      link = opened;
+      int port = probe.place().getPort();
+      try {
+        if (inside != null) {
+          opened.bind(new InetSocketAddress(address, 0));
+        }
+        isInside |= address.isLoopbackAddress() && announced != null && port == announced.getPort();
+        opened.connect(new InetSocketAddress(address, port), events, this);
+      } catch (IOException e) {
+        next(e);
+      }
+    }
+
+    void proceed() {
+      Probe.Link current = link;
+      if (current == null) {
+        return;
+      }
+      try {
+        current.proceed();
+        Verdict verdict = probe.verdict(current);
+        if (verdict != null) {
+          close(); // First: see Connection.close().
+          finish(current, verdict);
+        }
+      } catch (IOException e) {
+        if (current.isConnected()) {
+          addresses.clear(); // It works there, or nowhere.
+        }
+        next(e);
+      } catch (RuntimeException | Error e) {
+        end(fault(spec, e));
+      }
+    }
+
+    private void finish(Probe.Link answered, Verdict verdict) {
+      Optional<? extends Probe> redirect;
+      try {
+        redirect = probe.redirect(answered);
+      } catch (IllegalArgumentException e) {
+        fail(String.valueOf(e.getMessage()));
+        return;
+      }
+      if (redirect.isEmpty()) {
+        end(verdict);
+      } else {
+        left = deadline - System.nanoTime();
+        probe = redirect.get();
+        start();
+      }
+    }
+
+    void expire() {
+      Lookup late = lookup;
+      if (connectionQuota.isWaiting(owner, this)) {
+        end(
+            CheckResult.problem(
+                "%d other checks of the same user are in progress, which is the limit; shorten their Timeout, or register with the API token"
+                    .formatted(connectionQuota.limit())));
+      } else if (late != null) {
+        if (lookupQuota.isWaiting(owner, late)) { // A running one keeps its thread.
+          lookupQuota.remove(owner, late);
+        }
+        lookups.getOrDefault(late.host, new HashSet<>()).remove(this);
+        connect(knownNames.getOrDefault(late.host, List.of()));
+      } else {
+        end(probe.silence(spec.timeout()));
+      }
+    }
+
+    private void fail(String reason) {
+      end(new Verdict(HealthStatus.CRITICAL, reason));
+    }
+
+    private void end(Verdict verdict) {
+      CheckResult result =
+          CheckResult.of(verdict.status(), CheckSecrets.hide(spec, verdict.text()));
+      if (inside != null) {
+        end(inside); // Only a refusal counts.
+      } else if (isInside && announced != null && result.status() != HealthStatus.CRITICAL) {
+        inside = result;
+        left = Math.min(spec.timeout().toNanos(), REFUSAL_NANOS);
+        probe = probe.listening(announced);
+        connect(List.of(announced.getAddress()));
+      } else {
+        end(result);
+      }
+    }
+
+    private void end(CheckResult result) {
+      close();
+      connectionQuota.remove(owner, this);
+      if (open.remove(this)) {
+        done.accept(result);
+      }
+    }
+
+    void close() {
+      Probe.Link current = link;
+      link = null;
+      if (current != null) {
+        CheckRunner.close(current);
+      }
+    }
+  }
+
+  /** A check's request for the addresses of a host. It equals only itself. */
+  private static final class Lookup {
+    final String host;
+    final Traffic check;
+
+    Lookup(String host, Traffic check) {
+      this.host = host;
+      this.check = check;
+    }
+  }
+
+  /** Lets a check wait for a running lookup of the same name, and returns whether there is one. */
+  private boolean join(Lookup lookup) {
+    Set<Traffic> waiting = lookups.get(lookup.host);
+    if (waiting != null) {
+      waiting.add(lookup.check);
+    }
+    return waiting != null;
+  }
+
+  /** Looks up a name, once for all checks that wait for it. */
+  private void resolve(Lookup lookup) {
+    if (join(lookup)) {
+      lookupQuota.remove(lookup.check.owner, lookup);
+      return;
+    }
+    lookups.put(lookup.host, new HashSet<>(Set.of(lookup.check)));
+    try {
+      lookupThreads.execute(
+          () -> {
+            List<InetAddress> found = resolver.apply(lookup.host);
+            events.add(() -> resolved(lookup, found));
+            wakeup();
+          });
+    } catch (OutOfMemoryError e) { // No thread.
+      resolved(lookup, List.of());
+    }
+  }
+
+  private static List<InetAddress> addresses(String host) {
+    try {
+      return List.of(InetAddress.getAllByName(host));
+    } catch (UnknownHostException | OutOfMemoryError e) {
+      return List.of();
+    }
+  }
+
+  private void resolved(Lookup lookup, List<InetAddress> found) {
+    String host = lookup.host;
+    lookupQuota.remove(lookup.check.owner, lookup);
+    if (!found.isEmpty()) {
+      knownNames.put(host, found);
+    }
+    List<InetAddress> known = knownNames.getOrDefault(host, List.of());
+    Objects.requireNonNull(lookups.remove(host)).forEach(check -> check.connect(known));
+  }
+
+  /**
+   * Ends all checks without a result, and the programs that run. Waits for these, at most {@link
+   * #CLOSE_TIMEOUT}. The thread that uses this must have ended.
+   */
+  @Override
+  public void close() {
+    List<Runnable> unused = programThreads.shutdownNow();
+    List<Runnable> ignored = lookupThreads.shutdownNow();
+    open.forEach(Traffic::close);
+    open.clear();
+    Selector current = selector;
+    if (current != null) {
+      close(current);
+    }
+    try {
+      if (!programThreads.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+        LOG.log(Level.DEBUG, "a check still runs");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private static void close(Closeable one) {
+    try {
+      one.close();
+    } catch (IOException e) {
+      LOG.log(Level.DEBUG, "cannot close the connection of a check: " + e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,179 @@
+package io.github.serfhandler.service.check;
+
+import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.service.definition.GoDuration;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.util.FreeText;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A check of a service. Immutable.
+ *
+ * @param id unique on this node
+ * @param name for people; may be empty
+ * @param target one text in the {@linkplain CheckKind#form form} of its kind; the program and its
+ *     arguments of a run check; empty for ttl, the ID of the other service for alias
+ * @param interval the time from one run to the next; for ttl the longest time between two reports.
+ *     Less than 1 s counts as 1 s.
+ * @param timeout the longest duration of a run; ignored for ttl
+ * @param rise successes in a row that a failed check needs to pass, at least 1; ignored for ttl
+ * @param fall failures in a row that a passing check needs to fail, at least 1; ignored for ttl
+ * @param deregisterAfter how long the check may fail before its service is deregistered; zero for
+ *     ever, and less than 1 min counts as 1 min. Services of the settings stay.
+ * @param first the status before the first result; normally {@link HealthStatus#PENDING}
+ */
+public record CheckSpec(
+    String id,
+    String name,
+    CheckKind kind,
+    List<String> target,
+    Duration interval,
+    Duration timeout,
+    int rise,
+    int fall,
+    Duration deregisterAfter,
+    HealthStatus first,
+    CheckOptions options) {
+
+  /** The default of {@code rise}. */
+  public static final int DEFAULT_RISE = 2;
+
+  /** The default of {@code fall}. */
+  public static final int DEFAULT_FALL = 3;
+
+  /** The default of {@code interval}. */
+  public static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(10);
+
+  /** The default of {@code timeout}. */
+  public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(2);
+
+  /** The longest text of a check, in characters. */
+  public static final int MAX_TEXT = 2_048;
+
+  /** The longest headers and body of a request together, in characters. */
+  static final int MAX_REQUEST = 8 * 1_024;
+
+  private static final int MAX_ARGUMENTS = 64;
+  private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration MAX_INTERVAL = Duration.ofDays(1);
+  private static final Duration MIN_DEREGISTER = Duration.ofMinutes(1);
+
+  /**
+   * Checks the values.
+   *
+   * @throws IllegalArgumentException with one line that names the wrong value
+   */
+  public CheckSpec {
+    target = List.copyOf(target);
+    LocalService.requireText("the ID of the check", id, 1);
+    name = FreeText.truncate(FreeText.firstLine(name), LocalService.MAX_ID);
+    if (target.size() > MAX_ARGUMENTS || String.join("", target).length() > MAX_TEXT) {
+      throw new IllegalArgumentException(
+          "a check has at most %d arguments of together %d characters; run a script instead"
+              .formatted(MAX_ARGUMENTS, MAX_TEXT));
+    }
+    if (kind == CheckKind.RUN
+        ? target.isEmpty()
+        : target.size() != (kind == CheckKind.TTL ? 0 : 1)) {
+      throw new IllegalArgumentException("check " + id + ": its target is missing");
+    }
+    Probe unusedProbe = kind.probe(target, options);
+    if (kind == CheckKind.RUN) {
+      Program unused = Program.of(target, timeout);
+    }
+    requireDuration(
+        "interval", interval, kind == CheckKind.TTL ? GoDuration.FOR_EVER : MAX_INTERVAL);
+    requireDuration("timeout", timeout, MAX_INTERVAL);
+    if (rise < 1 || fall < 1) {
+      throw new IllegalArgumentException("rise and fall are at least 1");
+    }
+    if (deregisterAfter.isNegative()) {
+      throw new IllegalArgumentException("the time until a service is deregistered is negative");
+    }
+  }
+
+  /** Creates a check without {@link CheckOptions}. */
+  public CheckSpec(
+      String id,
+      String name,
+      CheckKind kind,
+      List<String> target,
+      Duration interval,
+      Duration timeout,
+      int rise,
+      int fall,
+      Duration deregisterAfter,
+      HealthStatus first) {
+    this(
+        id,
+        name,
+        kind,
+        target,
+        interval,
+        timeout,
+        rise,
+        fall,
+        deregisterAfter,
+        first,
+        CheckOptions.NONE);
+  }
+
+  /** Returns the same check with another ID. */
+  public CheckSpec withId(String other) {
+    return new CheckSpec(
+        other, name, kind, target, interval, timeout, rise, fall, deregisterAfter, first, options);
+  }
+
+  /** Returns the same check as one that was registered by itself. */
+  public CheckSpec asSeparate() {
+    return new CheckSpec(
+        id,
+        name,
+        kind,
+        target,
+        interval,
+        timeout,
+        rise,
+        fall,
+        deregisterAfter,
+        first,
+        options.asSeparate());
+  }
+
+  /** Returns what it asks its server; null if it asks none. */
+  public @Nullable Probe probe() {
+    return kind.probe(target, options);
+  }
+
+  /** Returns whether it finds out the state itself; all others are told. */
+  public boolean runs() {
+    return kind != CheckKind.TTL && kind != CheckKind.ALIAS;
+  }
+
+  /** Returns the time from one run to the next, or between two reports. */
+  public Duration period() {
+    return interval.compareTo(MIN_INTERVAL) < 0 ? MIN_INTERVAL : interval;
+  }
+
+  /** Returns how long it may fail before its service is deregistered; zero for ever. */
+  Duration removalAfter() {
+    return deregisterAfter.isZero() || deregisterAfter.compareTo(MIN_DEREGISTER) >= 0
+        ? deregisterAfter
+        : MIN_DEREGISTER;
+  }
+
+  private static void requireDuration(String name, Duration value, Duration max) {
+    if (value.isNegative() || value.isZero() || value.compareTo(max) > 0) {
+      throw new IllegalArgumentException(
+          "the " + name + " of a check is over 0s and at most 24h, not " + value);
+    }
+  }
+
+  /** Returns the ID only: the target may hold secrets. */
+  @Override
+  public String toString() {
+    return id;
+  }
+}

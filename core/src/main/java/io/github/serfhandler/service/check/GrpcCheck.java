@@ -1,0 +1,199 @@
+package io.github.serfhandler.service.check;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.json.JsonObject;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The request of a grpc check, and what its answer means: a call of {@code
+ * grpc.health.v1.Health/Check} over HTTP/2, without a library for either. Immutable.
+ *
+ * <p>A client may send all of its messages at once, and the answer is a {@code DATA} frame of seven
+ * bytes: a header of five, and the status as a field of Protocol Buffers ({@code 08 01} is {@code
+ * SERVING}). Without such a frame the call has failed. Why, is in headers whose compression is not
+ * read here. See RFC 9113 for the frames, and RFC 7541 for the numbers of known headers.
+ *
+ * @param place host and port, not resolved
+ * @param service the service that the server is asked for; empty for the server itself
+ */
+record GrpcCheck(InetSocketAddress place, String service, boolean tls) implements Probe {
+  private static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+  private static final String PATH = "/grpc.health.v1.Health/Check";
+  private static final int MAX_SERVICE = 255;
+
+  private static final int DATA = 0;
+  private static final int HEADERS = 1;
+  private static final int RESET = 3;
+  private static final int SETTINGS = 4;
+  private static final int END_STREAM = 1;
+  private static final int END_HEADERS = 4;
+  private static final int PADDED = 8;
+  private static final int HEADER_BYTES = 9;
+
+  /** Before each message of gRPC: whether it is compressed, and its length. */
+  private static final int PREFIX_BYTES = 5;
+
+  /** A field with the number 1 and a number as its value. */
+  private static final int STATUS_FIELD = 0x08;
+
+  /**
+   * Reads {@code HOST:PORT[/SERVICE]}.
+   *
+   * @throws IllegalArgumentException if it is invalid
+   */
+  static GrpcCheck of(String target, boolean tls) {
+    int slash = target.indexOf('/');
+    String service = slash < 0 ? "" : target.substring(slash + 1);
+    if (service.length() > MAX_SERVICE || !SafeText.isSafe(service)) {
+      throw new IllegalArgumentException(
+          "the service of a grpc check has at most " + MAX_SERVICE + " visible characters");
+    }
+    return new GrpcCheck(
+        HostPort.parse(slash < 0 ? target : target.substring(0, slash)), service, tls);
+  }
+
+  static GrpcCheck of(String target, CheckOptions options) {
+    return of(target, options.tls());
+  }
+
+  @Override
+  public Link open(CheckOptions options) throws IOException {
+    return new ProbeConnection(request(), tls ? options.tlsAt(place, "h2") : null);
+  }
+
+  @Override
+  public @Nullable Verdict verdict(Link link) {
+    return result(link.answer(), link.isOver());
+  }
+
+  @Override
+  public void describe(CheckSpec check, JsonObject.Builder json, boolean hasSecrets) {
+    json.put("GRPC", check.target().get(0)).put("GRPCUseTLS", tls);
+  }
+
+  byte[] request() {
+    ByteArrayOutputStream headers = new ByteArrayOutputStream();
+    headers.write(0x83); // :method POST
+    headers.write(tls ? 0x87 : 0x86); // :scheme
+    headers.write(0x04); // :path
+    text(headers, PATH);
+    headers.write(0x01); // :authority
+    text(headers, place.getHostString() + ":" + place.getPort());
+    headers.writeBytes(new byte[] {0x0f, 0x10}); // content-type
+    text(headers, "application/grpc");
+    headers.write(0); // A name that HTTP/2 does not know.
+    text(headers, "te");
+    text(headers, "trailers");
+    ByteArrayOutputStream message = new ByteArrayOutputStream();
+    if (!service.isEmpty()) {
+      message.write(0x0a);
+      number(message, service.getBytes(UTF_8).length, 0x80, 0);
+      message.writeBytes(service.getBytes(UTF_8));
+    }
+    ByteArrayOutputStream data = new ByteArrayOutputStream();
+    data.writeBytes(
+        new byte[] {0, 0, 0, (byte) (message.size() >> Byte.SIZE), (byte) message.size()});
+    data.writeBytes(message.toByteArray());
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    all.writeBytes(PREFACE.getBytes(ISO_8859_1));
+    frame(all, SETTINGS, 0, 0, new byte[0]);
+    frame(all, HEADERS, END_HEADERS, 1, headers.toByteArray());
+    frame(all, DATA, END_STREAM, 1, data.toByteArray());
+    return all.toByteArray();
+  }
+
+  private static void frame(
+      ByteArrayOutputStream to, int type, int flags, int stream, byte[] payload) {
+    int length = payload.length;
+    to.writeBytes(
+        new byte[] {
+          (byte) (length >> (2 * Byte.SIZE)),
+          (byte) (length >> Byte.SIZE),
+          (byte) length,
+          (byte) type,
+          (byte) flags,
+          0,
+          0,
+          0,
+          (byte) stream
+        });
+    to.writeBytes(payload);
+  }
+
+  /**
+   * Writes the length of a text in 7 bits, or the rest of a longer one after them, and the text.
+   */
+  private static void text(ByteArrayOutputStream to, String text) {
+    byte[] bytes = text.getBytes(UTF_8);
+    number(to, bytes.length, 0x7f, 0x7f);
+    to.writeBytes(bytes);
+  }
+
+  /** Writes a number below a limit as it is, and a larger one in groups of 7 bits. */
+  private static void number(ByteArrayOutputStream to, int number, int limit, int marker) {
+    if (number < limit) {
+      to.write(number);
+      return;
+    }
+    if (marker > 0) {
+      to.write(marker);
+    }
+    int rest = number - marker;
+    while (rest >= 0x80) {
+      to.write(0x80 | (rest & 0x7f));
+      rest >>= 7;
+    }
+    to.write(rest);
+  }
+
+  /**
+   * Returns what an answer says about the service; null while the rest is missing.
+   *
+   * @param isOver whether no more bytes follow
+   */
+  static @Nullable Verdict result(byte[] answer, boolean isOver) {
+    int start = 0;
+    while (answer.length - start >= HEADER_BYTES) {
+      int length =
+          ((answer[start] & 0xff) << (2 * Byte.SIZE))
+              | ((answer[start + 1] & 0xff) << Byte.SIZE)
+              | (answer[start + 2] & 0xff);
+      int type = answer[start + 3];
+      int flags = answer[start + 4];
+      if (type == RESET || (type == HEADERS && (flags & END_STREAM) != 0)) {
+        return failed("the call failed");
+      }
+      int payload = start + HEADER_BYTES;
+      if (answer.length - payload < length) {
+        break;
+      }
+      if (type == DATA && length > 0) {
+        return status(answer, (flags & PADDED) == 0 ? payload : payload + 1, payload + length);
+      }
+      start = payload + length;
+    }
+    return isOver ? failed(start == 0 ? "the answer is not HTTP/2" : "the call failed") : null;
+  }
+
+  private static Verdict status(byte[] answer, int start, int end) {
+    int field = start + PREFIX_BYTES;
+    int status = end > field + 1 && answer[field] == STATUS_FIELD ? answer[field + 1] : 0;
+    return switch (status) {
+      case 1 -> new Verdict(HealthStatus.PASSING, "SERVING");
+      case 2 -> new Verdict(HealthStatus.CRITICAL, "NOT_SERVING");
+      default -> failed("it answers with no status");
+    };
+  }
+
+  private static Verdict failed(String reason) {
+    return new Verdict(
+        HealthStatus.CRITICAL,
+        reason + "; the server needs the service grpc.health.v1.Health, which knows this service");
+  }
+}

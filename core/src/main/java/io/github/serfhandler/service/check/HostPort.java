@@ -1,0 +1,56 @@
+package io.github.serfhandler.service.check;
+
+import io.github.serfhandler.client.SafeText;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Reads where a check asks, without resolving the host. Stateless. */
+final class HostPort {
+  static final String LOCALHOST = "localhost";
+
+  /** Host, which may be an IPv6 address in brackets, and port. */
+  private static final Pattern PLACE =
+      Pattern.compile("(\\[.+]|[A-Za-z0-9._-]+|(?=:[0-9]))(?::([0-9]{1,5})?)?");
+
+  private HostPort() {}
+
+  /**
+   * Reads {@code HOST:PORT}.
+   *
+   * @throws IllegalArgumentException if it is invalid
+   */
+  static InetSocketAddress parse(String target) {
+    try {
+      URI uri = URI.create("tcp://" + target);
+      InetSocketAddress place = of(uri, 0);
+      if (place.getPort() > 0 && target.equals(uri.getRawAuthority())) {
+        return place;
+      }
+    } catch (IllegalArgumentException e) {
+      // Reported below.
+    }
+    throw new IllegalArgumentException(
+        SafeText.quote(CheckSecrets.withoutSecrets(target))
+            + " is not HOST:PORT; write for example 127.0.0.1:5432");
+  }
+
+  /**
+   * Returns host and port of a URL. Unlike {@link URI#getHost}, it accepts an underscore, which the
+   * names of containers often have, and {@code :8080} for a port of this machine, as programs in Go
+   * do.
+   *
+   * @throws IllegalArgumentException if the URL has no valid host
+   */
+  static InetSocketAddress of(URI url, int defaultPort) {
+    Matcher place = PLACE.matcher(Objects.requireNonNullElse(url.getRawAuthority(), ""));
+    if (!place.matches()) {
+      throw new IllegalArgumentException("no host in " + url);
+    }
+    int port = place.group(2) == null ? 0 : Integer.parseInt(place.group(2));
+    String host = place.group(1).isEmpty() ? LOCALHOST : place.group(1);
+    return InetSocketAddress.createUnresolved(host, port > 0 ? port : defaultPort);
+  }
+}

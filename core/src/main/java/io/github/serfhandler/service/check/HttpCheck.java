@@ -1,0 +1,287 @@
+package io.github.serfhandler.service.check;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An http check: it requests a URL; 2xx passes, 429 warns. It has no client of the JDK: those would
+ * load some megabytes of classes, and their timeouts begin again with each byte. Immutable.
+ *
+ * @param uri what is requested
+ * @param details its method, headers and body
+ * @param redirects how many redirects led to it
+ */
+public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) implements Probe {
+  private static final int MAX_REDIRECTS = 5;
+  private static final int TOO_MANY_REQUESTS = 429;
+  private static final int EARLY_HINTS = 103;
+  private static final int NO_CONTENT = 204;
+  private static final String END_OF_HEAD = "\r\n\r\n";
+  private static final String LAST_CHUNK = "\r\n0\r\n\r\n";
+  private static final Pattern CHUNK_SIZE = Pattern.compile("([0-9a-fA-F]{1,6})[^\r\n]*\r\n");
+
+  /** What describes the connection and the length of the body is not up to the user. */
+  private static final List<String> OWN_HEADERS =
+      List.of("Connection", "Content-Length", "Transfer-Encoding");
+
+  /** The answer to a request, of which some may still be missing. */
+  private record Answer(String head, String body, boolean hasHead) {
+    static Answer of(String text) {
+      int end = text.indexOf(END_OF_HEAD);
+      if (end < 0) {
+        return new Answer(text, "", false);
+      }
+      Answer answer =
+          new Answer(text.substring(0, end), text.substring(end + END_OF_HEAD.length()), true);
+      boolean isInterim = answer.status() == 100 || answer.status() == EARLY_HINTS;
+      return isInterim ? of(answer.body) : answer;
+    }
+
+    /** Returns the value of a header; empty if it is missing. */
+    String header(String name) {
+      for (String line : head.lines().toList()) {
+        if (line.toLowerCase(Locale.ROOT).startsWith(name + ":")) {
+          return line.substring(name.length() + 1).strip();
+        }
+      }
+      return "";
+    }
+
+    /** Returns whether nothing is missing although the connection is still open. */
+    boolean isComplete(String method) {
+      if (!hasHead) {
+        return false;
+      } else if (method.equals("HEAD") || status() == NO_CONTENT) {
+        return true;
+      } else if (isChunked()) {
+        return ("\r\n" + body).endsWith(LAST_CHUNK);
+      }
+      String length = header("content-length");
+      return length.matches("[0-9]{1,4}") && body.length() >= Integer.parseInt(length);
+    }
+
+    private boolean isChunked() {
+      return header("transfer-encoding").equalsIgnoreCase("chunked");
+    }
+
+    /** Returns the body as its sender wrote it. */
+    String content() {
+      if (!isChunked()) {
+        return body;
+      }
+      StringBuilder content = new StringBuilder();
+      Matcher size = CHUNK_SIZE.matcher(body);
+      for (int start = 0; size.find(start) && size.start() == start; ) {
+        int end = Math.min(size.end() + Integer.parseInt(size.group(1), 16), body.length());
+        content.append(body, size.end(), end);
+        start = Math.min(end + 2, body.length());
+      }
+      return content.toString();
+    }
+
+    /** Returns the status; 0 if this is not HTTP. */
+    int status() {
+      return head.matches("(?s)HTTP/1\\.[01] [1-5][0-9][0-9]\\b.*")
+          ? Integer.parseInt(head.substring(9, 12))
+          : 0;
+    }
+  }
+
+  static HttpCheck of(String url, CheckOptions options) {
+    return new HttpCheck(parse(url), options.request(), 0);
+  }
+
+  @Override
+  public Link open(CheckOptions options) throws IOException {
+    return new ProbeConnection(request(), isEncrypted() ? options.tlsAt(place(), "") : null);
+  }
+
+  @Override
+  public @Nullable Verdict verdict(Link link) {
+    String answer = new String(link.answer(), ISO_8859_1);
+    return link.isOver() || isComplete(answer) ? new Verdict(status(answer), reason(answer)) : null;
+  }
+
+  @Override
+  public void describe(CheckSpec check, JsonObject.Builder json, boolean hasSecrets) {
+    String url = check.target().get(0);
+    json.put("HTTP", hasSecrets ? url : CheckSecrets.withoutSecrets(url));
+    if (!details.method().equals(CheckOptions.Request.GET.method())) {
+      json.put("Method", details.method());
+    }
+    if (!details.header().isEmpty()) {
+      JsonObject.Builder header = JsonObject.builder();
+      for (Map.Entry<String, List<String>> one : details.header().entrySet()) {
+        header.put(
+            one.getKey(),
+            JsonArray.ofTexts(hasSecrets ? one.getValue() : List.of(CheckSecrets.HIDDEN)));
+      }
+      json.put("Header", header.build());
+    }
+    if (!details.hasRedirects()) {
+      json.put("DisableRedirects", true);
+    }
+    if (!details.body().isEmpty()) {
+      json.put("Body", hasSecrets ? details.body() : CheckSecrets.HIDDEN);
+    }
+  }
+
+  /**
+   * Returns the URL of a check.
+   *
+   * @throws IllegalArgumentException if it is invalid
+   */
+  static URI parse(String url) {
+    if (CheckSecrets.hasUser(url)) {
+      throw new IllegalArgumentException(
+          SafeText.quote(CheckSecrets.withoutSecrets(url))
+              + ": the URL of a check has no user and password; send the header Authorization with"
+              + " the value Basic and the base64 of USER:PASSWORD");
+    }
+    try {
+      URI uri = URI.create(escaped(url));
+      InetSocketAddress unused = place(uri);
+      if ("http".equalsIgnoreCase(uri.getScheme()) || isEncrypted(uri)) {
+        return uri;
+      }
+    } catch (IllegalArgumentException e) {
+      // Reported below.
+    }
+    throw new IllegalArgumentException(
+        SafeText.quote(CheckSecrets.withoutSecrets(url))
+            + " is not a URL; write for example http://127.0.0.1:8080/health");
+  }
+
+  /** Escapes what other clients accept in a URL, as {@code ?q={a|b}}, but no space at its end. */
+  public static String escaped(String url) {
+    StringBuilder escaped = new StringBuilder();
+    for (byte one : url.getBytes(UTF_8)) {
+      boolean isSpecial = one < 0 || " \"<>\\^`{|}".indexOf(one) >= 0;
+      escaped.append(isSpecial ? "%%%02X".formatted(one) : (char) one);
+    }
+    return url.equals(url.strip()) ? escaped.toString() : url;
+  }
+
+  private static boolean isEncrypted(URI uri) {
+    return "https".equalsIgnoreCase(uri.getScheme());
+  }
+
+  boolean isEncrypted() {
+    return isEncrypted(uri);
+  }
+
+  @Override
+  public InetSocketAddress place() {
+    return place(uri);
+  }
+
+  /** Returns host and port of a URL. */
+  static InetSocketAddress place(URI uri) {
+    return HostPort.of(uri, isEncrypted(uri) ? 443 : 80);
+  }
+
+  byte[] request() {
+    String path = uri.getRawPath().isEmpty() ? "/" : uri.getRawPath();
+    String query = uri.getRawQuery() == null ? "" : "?" + uri.getRawQuery();
+    byte[] body = details.body().getBytes(UTF_8);
+    Map<String, List<String>> header = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    String host = uri.getRawAuthority();
+    header.put("Host", List.of(host.startsWith(":") ? HostPort.LOCALHOST + host : host));
+    header.put("User-Agent", List.of("serf-handler"));
+    header.put("Accept", List.of("*/*"));
+    header.putAll(details.header());
+    OWN_HEADERS.forEach(header::remove);
+    header.put("Connection", List.of("close"));
+    if (body.length > 0 || !details.method().matches("GET|HEAD")) {
+      header.put("Content-Length", List.of(String.valueOf(body.length)));
+    }
+    StringBuilder head = new StringBuilder();
+    head.append(details.method()).append(' ').append(path).append(query).append(" HTTP/1.1\r\n");
+    for (Map.Entry<String, List<String>> one : header.entrySet()) {
+      one.getValue()
+          .forEach(value -> head.append(one.getKey() + ": ").append(value).append("\r\n"));
+    }
+    ByteArrayOutputStream request = new ByteArrayOutputStream();
+    request.writeBytes(head.append("\r\n").toString().getBytes(ISO_8859_1));
+    request.writeBytes(body);
+    return request.toByteArray();
+  }
+
+  /** Returns whether nothing is missing of an answer, although its connection is still open. */
+  boolean isComplete(String answer) {
+    return Answer.of(answer).isComplete(details.method());
+  }
+
+  @Override
+  public Optional<HttpCheck> redirect(Link link) {
+    return redirect(new String(link.answer(), ISO_8859_1));
+  }
+
+  /**
+   * Returns the request to which an answer redirects. Another server gets no headers of the user,
+   * which may be secrets.
+   *
+   * @throws IllegalArgumentException if there is none; the message says why
+   */
+  Optional<HttpCheck> redirect(String text) {
+    Answer answer = Answer.of(text);
+    String location = answer.header("location");
+    if (answer.status() / 100 != 3 || location.isEmpty() || !details.hasRedirects()) {
+      return Optional.empty();
+    } else if (redirects == MAX_REDIRECTS) {
+      throw new IllegalArgumentException("more than " + MAX_REDIRECTS + " redirects");
+    }
+    try {
+      URI next = parse(uri.resolve(escaped(location)).toString());
+      boolean isSameServer = place(next).equals(place(uri)) && isEncrypted(next) == isEncrypted();
+      boolean isRepeated = answer.status() == 307 || answer.status() == 308;
+      return Optional.of(
+          new HttpCheck(
+              next,
+              new CheckOptions.Request(
+                  isRepeated || details.method().equals("HEAD") ? details.method() : "GET",
+                  isSameServer ? details.header() : Map.of(),
+                  isRepeated && isSameServer ? details.body() : ""),
+              redirects + 1));
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException("redirect to " + e.getMessage(), e);
+    }
+  }
+
+  /** Returns what an answer without a redirect says about the service. */
+  static HealthStatus status(String text) {
+    int status = Answer.of(text).status();
+    return status / 100 == 2
+        ? HealthStatus.PASSING
+        : status == TOO_MANY_REQUESTS ? HealthStatus.WARNING : HealthStatus.CRITICAL;
+  }
+
+  /** Returns the status line of an answer, and the text of one that does not pass. */
+  static String reason(String text) {
+    Answer answer = Answer.of(text);
+    String first = answer.head.lines().findFirst().orElse("");
+    if (answer.status() == 0) {
+      return "the answer is not HTTP: " + first;
+    }
+    String line = first.substring("HTTP/1.1 ".length());
+    String content = new String(answer.content().getBytes(ISO_8859_1), UTF_8);
+    boolean isPage = content.stripLeading().startsWith("<"); // For browsers, not for logs.
+    return answer.status() / 100 == 2 || content.isBlank() || isPage ? line : line + ": " + content;
+  }
+}

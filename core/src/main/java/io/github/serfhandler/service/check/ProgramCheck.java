@@ -1,0 +1,39 @@
+package io.github.serfhandler.service.check;
+
+import io.github.serfhandler.exec.Cause;
+import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.exec.ProgramResult;
+import io.github.serfhandler.exec.ProgramRunner;
+import java.util.List;
+
+/** A run check: status 0 of its program passes, 1 warns. Stateless. */
+final class ProgramCheck {
+  private static final int WARNING_STATUS = 1;
+
+  /** Enough of the output of a program, in characters. */
+  private static final int MAX_OUTPUT = 400;
+
+  private ProgramCheck() {}
+
+  /** Runs the program, and waits for its end. */
+  static CheckResult run(CheckSpec spec, ProgramRunner programs) throws InterruptedException {
+    ProgramResult result =
+        programs.run(Program.of(spec.target(), spec.timeout()), ProgramRunner.NOTHING);
+    if (result.end() == ProgramResult.End.NOT_STARTED) {
+      return CheckResult.problem(result.problem());
+    }
+    List<String> lines =
+        result.succeeded() ? result.output() : Cause.from(result.output(), MAX_OUTPUT);
+    String output = CheckSecrets.hide(spec, String.join("; ", lines));
+    boolean isWarning = result.status() == WARNING_STATUS;
+    String reason =
+        result.reason()
+            + (isWarning && !spec.options().warningFails() ? " (warning)" : "")
+            + (output.isEmpty() ? "" : ": " + Cause.shorten(output, MAX_OUTPUT));
+    return CheckResult.of(
+        result.succeeded()
+            ? HealthStatus.PASSING
+            : isWarning ? HealthStatus.WARNING : HealthStatus.CRITICAL,
+        reason);
+  }
+}

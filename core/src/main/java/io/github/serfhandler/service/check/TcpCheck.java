@@ -1,0 +1,22 @@
+package io.github.serfhandler.service.check;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import org.jspecify.annotations.Nullable;
+
+/** A tcp check: it passes if a port takes a connection. Immutable. */
+record TcpCheck(InetSocketAddress place) implements Probe {
+  static TcpCheck of(String target, CheckOptions options) {
+    return new TcpCheck(HostPort.parse(target));
+  }
+
+  @Override
+  public Link open(CheckOptions options) throws IOException {
+    return new ProbeConnection(new byte[0], /* tlsSettings= */ null);
+  }
+
+  @Override
+  public @Nullable Verdict verdict(Link link) {
+    return link.isConnected() ? new Verdict(HealthStatus.PASSING, "connected") : null;
+  }
+}

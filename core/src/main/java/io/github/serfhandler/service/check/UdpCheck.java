@@ -1,0 +1,99 @@
+package io.github.serfhandler.service.check;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.PortUnreachableException;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A udp check, as Consul has it: it sends one datagram, and fails if the machine says that nothing
+ * listens at the port. Any answer passes, and so does silence. Immutable.
+ */
+record UdpCheck(InetSocketAddress place) implements Probe {
+  static UdpCheck of(String target, CheckOptions options) {
+    return new UdpCheck(HostPort.parse(target));
+  }
+
+  @Override
+  public Link open(CheckOptions options) throws IOException {
+    return new Datagram(DatagramChannel.open());
+  }
+
+  @Override
+  public @Nullable Verdict verdict(Link link) {
+    return link.isOver() ? new Verdict(HealthStatus.PASSING, "answered") : null;
+  }
+
+  @Override
+  public Verdict silence(Duration timeout) {
+    return new Verdict(HealthStatus.PASSING, "no answer, and no refusal");
+  }
+
+  @Override
+  public Probe listening(InetSocketAddress other) {
+    return new UdpCheck(other);
+  }
+
+  /** Sends a line break: Consul's datagram is empty, which a connected channel does not send. */
+  private static final class Datagram implements Link {
+    private static final String REFUSED = "port unreachable";
+
+    private final DatagramChannel channel;
+    private boolean isAnswered;
+
+    Datagram(DatagramChannel channel) {
+      this.channel = channel;
+    }
+
+    @Override
+    public void bind(InetSocketAddress own) throws IOException {
+      DatagramChannel unused = channel.bind(own);
+    }
+
+    @Override
+    public void connect(InetSocketAddress address, Selector selector, Object owner)
+        throws IOException {
+      channel.connect(address).configureBlocking(false); // Only then Linux tells of a refusal.
+      if (channel.getLocalAddress().equals(channel.getRemoteAddress())) {
+        throw new ConnectException(REFUSED); // It has got the unused port, and would answer itself.
+      }
+      SelectionKey unusedKey = channel.register(selector, SelectionKey.OP_READ, owner);
+      int unused = channel.write(ByteBuffer.wrap(new byte[] {'\n'}));
+    }
+
+    @Override
+    public void proceed() throws IOException {
+      try {
+        isAnswered = channel.receive(ByteBuffer.allocate(1)) != null;
+      } catch (PortUnreachableException e) {
+        throw new ConnectException(REFUSED);
+      }
+    }
+
+    @Override
+    public boolean isConnected() {
+      return isAnswered;
+    }
+
+    @Override
+    public boolean isOver() {
+      return isAnswered;
+    }
+
+    @Override
+    public byte[] answer() {
+      return new byte[0]; // What it says means nothing.
+    }
+
+    @Override
+    public void close() throws IOException {
+      channel.close();
+    }
+  }
+}

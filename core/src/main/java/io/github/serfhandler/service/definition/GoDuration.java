@@ -1,0 +1,82 @@
+package io.github.serfhandler.service.definition;
+
+import io.github.serfhandler.client.SafeText;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Durations in the notation of Go, as {@code 1m30s}, {@code 1.5h} or {@code 500ms}. Stateless. */
+public final class GoDuration {
+  /** Any longer time; its nanoseconds fit into 64 bits, also in sums. */
+  public static final Duration FOR_EVER = Duration.ofDays(36_500);
+
+  private static final Pattern PART =
+      Pattern.compile("([0-9]{1,20}(?:\\.[0-9]{0,20})?|\\.[0-9]{1,20})(ns|us|µs|μs|ms|s|m|h)");
+
+  /** The longest text, in characters. */
+  private static final int MAX_LENGTH = 100;
+
+  private static final Map<String, BigDecimal> NANOS =
+      Map.of(
+          "ns", BigDecimal.ONE,
+          "us", new BigDecimal("1e3"),
+          "µs", new BigDecimal("1e3"), // U+00B5, micro
+          "μs", new BigDecimal("1e3"), // U+03BC, mu
+          "ms", new BigDecimal("1e6"),
+          "s", new BigDecimal("1e9"),
+          "m", new BigDecimal("60e9"),
+          "h", new BigDecimal("3600e9"));
+
+  private GoDuration() {}
+
+  /**
+   * Reads a duration; an empty text is zero, and more than 100 years are 100 years.
+   *
+   * @throws IllegalArgumentException if it is invalid
+   */
+  public static Duration parse(String text) {
+    if (text.isEmpty() || text.equals("0")) {
+      return Duration.ZERO;
+    }
+    BigDecimal nanos = BigDecimal.ZERO;
+    Matcher part = PART.matcher(text);
+    int end = 0;
+    while (end < MAX_LENGTH && part.find() && part.start() == end) {
+      nanos = nanos.add(new BigDecimal(part.group(1)).multiply(NANOS.get(part.group(2))));
+      end = part.end();
+    }
+    if (end < text.length()) {
+      throw new IllegalArgumentException(
+          "invalid duration " + SafeText.quote(text) + "; write for example 10s or 1m30s");
+    }
+    return Duration.ofNanos(nanos.min(BigDecimal.valueOf(FOR_EVER.toNanos())).longValue());
+  }
+
+  /** Returns the text that Go prints: {@code 1m0s}, {@code 1.5s}, {@code 500ms}. */
+  public static String text(Duration duration) {
+    long nanos = duration.toNanos();
+    if (nanos == 0) {
+      return "0s";
+    }
+    for (Map.Entry<String, Long> unit :
+        Map.of("ns", 1L, "µs", 1_000L, "ms", 1_000_000L).entrySet()) {
+      if (nanos >= unit.getValue() && nanos < unit.getValue() * 1_000) {
+        return decimal(nanos, unit.getValue()) + unit.getKey();
+      }
+    }
+    long minutes = duration.toMinutes();
+    String seconds = decimal(nanos - minutes * 60_000_000_000L, 1_000_000_000L) + "s";
+    return minutes == 0
+        ? seconds
+        : (minutes < 60 ? "" : minutes / 60 + "h") + minutes % 60 + "m" + seconds;
+  }
+
+  private static String decimal(long value, long unit) {
+    return BigDecimal.valueOf(value)
+        .divide(BigDecimal.valueOf(unit))
+        .stripTrailingZeros()
+        .toPlainString();
+  }
+}

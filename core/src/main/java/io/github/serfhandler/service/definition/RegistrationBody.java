@@ -1,0 +1,434 @@
+package io.github.serfhandler.service.definition;
+
+import io.github.serfhandler.catalog.InstanceMetadata.TaggedAddress;
+import io.github.serfhandler.catalog.InstanceMetadata.Weights;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonNumber;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckOptions;
+import io.github.serfhandler.service.check.CheckSpec;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.FreeText;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The JSON object with which a client of Consul registers a service or a check. Immutable.
+ *
+ * <p>As in Consul, upper case and underscores in the names of members do not matter, and {@code
+ * null} means a missing member. All methods throw an {@link IllegalArgumentException} for a wrong
+ * value.
+ */
+public final class RegistrationBody {
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+  private static final List<String> PROGRAMS = List.of("Args", "Script", "ScriptArgs");
+  private static final int MAX_ADDRESSES = 16;
+
+  /** Without these, a service or check would be another one than its application wants. */
+  private static final List<String> UNSUPPORTED =
+      List.of(
+          "Connect",
+          "DockerContainerID",
+          "H2PING",
+          "Kind",
+          "OSService",
+          "Ports",
+          "Proxy",
+          "TCPUseTLS");
+
+  private final Map<String, JsonValue> members = new HashMap<>();
+
+  /** Whether checks may run programs. */
+  private final boolean hasPrograms;
+
+  public RegistrationBody(JsonObject object) {
+    this(object, /* hasPrograms= */ false);
+  }
+
+  /**
+   * Reads an object.
+   *
+   * @param hasPrograms whether checks may run programs: only where root has written them
+   */
+  RegistrationBody(JsonObject object, boolean hasPrograms) {
+    this.hasPrograms = hasPrograms;
+    object
+        .members()
+        .forEach(
+            (name, value) -> {
+              if (!value.isNull()) {
+                members.put(normalized(name), value);
+              }
+            });
+    for (String name : PROGRAMS) {
+      if (isSet(name) && !hasPrograms) {
+        throw new IllegalArgumentException(
+            name
+                + ": a check that runs a program cannot be registered over HTTP; add the service to"
+                + " the settings of serf-handler (services)");
+      }
+    }
+    for (String name : UNSUPPORTED) {
+      if (isSet(name)) {
+        throw new IllegalArgumentException(name + " is not supported: " + remedy(name));
+      }
+    }
+    if (isSet("AliasNode")) {
+      throw new IllegalArgumentException(
+          "AliasNode is not supported, as a check follows its own node; leave it out, and name a"
+              + " service of this node in AliasService");
+    }
+  }
+
+  private static String remedy(String unsupported) {
+    return switch (unsupported) {
+      case "Connect", "Kind", "Proxy" -> "serf-handler has no service mesh; leave it out";
+      case "Ports" -> "register a service for each port";
+      default -> "use a check with " + probing() + " or TTL";
+    };
+  }
+
+  private static String probing() {
+    return String.join(", ", CheckKind.PROBING.stream().map(CheckKind::name).toList());
+  }
+
+  /** Reads the body of a request. */
+  public static RegistrationBody of(byte[] json) {
+    try {
+      return new RegistrationBody(JsonValue.parse(json).asObject());
+    } catch (JsonException e) {
+      throw new IllegalArgumentException(
+          "Request decode failed: the body is not a JSON object: " + e.getMessage());
+    }
+  }
+
+  private static String normalized(String name) {
+    return name.replace("_", "").toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns whether a member has another value than the empty one of its type. */
+  public boolean isSet(String name) {
+    JsonValue value = members.get(normalized(name));
+    return value != null && !isEmpty(value);
+  }
+
+  private static boolean isEmpty(JsonValue value) {
+    return value instanceof JsonObject object
+        ? object.members().values().stream().allMatch(RegistrationBody::isEmpty)
+        : List.of("\"\"", "0", "false", "null", "[]").contains(value.compact());
+  }
+
+  /** Returns a member; the default if it is missing. */
+  private <T> T get(String name, Function<JsonValue, T> type, T defaultValue) {
+    JsonValue value = members.get(normalized(name));
+    try {
+      return value == null ? defaultValue : type.apply(value);
+    } catch (JsonException e) {
+      throw new IllegalArgumentException(name + ": " + e.getMessage());
+    }
+  }
+
+  /** Returns a text; empty if it is missing. */
+  public String text(String name) {
+    return get(name, JsonValue::asText, "");
+  }
+
+  private int number(String name) {
+    return (int) Math.max(-1, Math.min(Integer.MAX_VALUE, get(name, JsonValue::asLong, 0L)));
+  }
+
+  /** Returns a duration, which is a text as {@code 10s} or a number of nanoseconds. */
+  private Duration duration(String name) {
+    return get(
+        name,
+        value ->
+            value instanceof JsonNumber
+                ? Duration.ofNanos(Math.min(value.asLong(), GoDuration.FOR_EVER.toNanos()))
+                : duration(name, value.asText()),
+        Duration.ZERO);
+  }
+
+  /** Reads a {@link GoDuration}; a failure names what it is. */
+  public static Duration duration(String name, String text) {
+    try {
+      return GoDuration.parse(text);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException("Invalid " + name + ": " + e.getMessage(), e);
+    }
+  }
+
+  private List<JsonValue> list(String name) {
+    return get(name, JsonValue::asArray, JsonArray.EMPTY).elements();
+  }
+
+  private Map<String, JsonValue> object(String name) {
+    return get(name, JsonValue::asObject, JsonObject.EMPTY).members();
+  }
+
+  private Map<String, String> meta() {
+    Map<String, String> meta = new HashMap<>();
+    object("Meta").forEach((name, value) -> meta.put(name, value.isNull() ? "" : value.asText()));
+    return meta;
+  }
+
+  /**
+   * Returns the service that this registers.
+   *
+   * @param product empty for the node's first one
+   * @param address its own address; null for the node's
+   * @throws IllegalArgumentException if it is not valid
+   */
+  public LocalService service(String product, @Nullable InetAddress address) {
+    String name = text("Name");
+    String id = text("ID").isEmpty() ? name : text("ID");
+    if (name.isEmpty()) {
+      throw new IllegalArgumentException(
+          members.get("service") instanceof JsonObject
+              ? "Missing service name: Name is missing; send only what is inside \"service\""
+              : "Missing service name: Name is missing");
+    }
+    LocalService.requireText("the name of the service", name, 1);
+    if (LocalService.isNode(id)) {
+      throw new IllegalArgumentException(
+          "the ID " + id + " stands for the node; choose another one");
+    }
+    try {
+      return new LocalService(
+          id,
+          product,
+          NameRules.legalFor(name),
+          number("Port"),
+          address,
+          list("Tags").stream().map(tag -> tag.isNull() ? "" : tag.asText()).toList(),
+          meta(),
+          checks("service:" + id, "Service '" + name + "' check"),
+          /* configured= */ false,
+          details());
+    } catch (JsonException e) {
+      throw new IllegalArgumentException("Tags or Meta: " + e.getMessage());
+    }
+  }
+
+  private ServiceDetails details() {
+    SortedMap<String, TaggedAddress> addresses = new TreeMap<>();
+    object("TaggedAddresses")
+        .forEach(
+            (network, value) -> {
+              RegistrationBody place = new RegistrationBody(value.asObject());
+              LocalService.requireText("the name of a tagged address", network, 1);
+              LocalService.requireText("a tagged address", place.text("Address"), 0);
+              addresses.put(network, new TaggedAddress(place.text("Address"), place.port()));
+            });
+    if (addresses.size() > MAX_ADDRESSES) {
+      throw new IllegalArgumentException(
+          "a service has at most " + MAX_ADDRESSES + " TaggedAddresses");
+    }
+    RegistrationBody weights = part("Weights");
+    int passing = weights.number("Passing");
+    int warning = weights.number("Warning");
+    if (passing < 0
+        || passing > Addresses.MAX_PORT
+        || warning < 0
+        || warning > Addresses.MAX_PORT) {
+      throw new IllegalArgumentException("Invalid Weights: they are from 0 to 65535");
+    }
+    JsonObject.Builder unused = JsonObject.builder();
+    if (isSet("EnableTagOverride")) {
+      unused.put("EnableTagOverride", get("EnableTagOverride", JsonValue::asBoolean, false));
+    }
+    if (isSet("SocketPath")) {
+      LocalService.requireText("SocketPath", text("SocketPath"), 1);
+      unused.put("SocketPath", text("SocketPath"));
+    }
+    if (isSet("Locality")) {
+      unused.put("Locality", part("Locality").texts("Region", "Zone"));
+    }
+    return new ServiceDetails(
+        text("Address"),
+        addresses,
+        weights.isSet("Passing") && !(passing == 1 && warning == 1)
+            ? new Weights(passing, warning)
+            : Weights.NONE,
+        unused.build(),
+        NameRules.isLegal(text("Name")) ? "" : text("Name"),
+        /* isUnresolved= */ false);
+  }
+
+  private int port() {
+    int port = number("Port");
+    if (port < 0 || port > Addresses.MAX_PORT) {
+      throw new IllegalArgumentException("the port of a tagged address is not from 1 to 65535");
+    }
+    return port;
+  }
+
+  /** Returns an object inside this one; without members if it is missing. */
+  private RegistrationBody part(String name) {
+    return new RegistrationBody(get(name, JsonValue::asObject, JsonObject.EMPTY));
+  }
+
+  /** Returns an object with these members, which are short texts. */
+  private JsonObject texts(String... names) {
+    JsonObject.Builder texts = JsonObject.builder();
+    for (String name : names) {
+      LocalService.requireText(name, text(name), 0);
+      texts.put(name, text(name));
+    }
+    return texts.build();
+  }
+
+  /**
+   * Returns the checks in the members {@code Check} and {@code Checks}.
+   *
+   * @param defaultId the ID of an only check that has none; others get a number behind it
+   */
+  public List<CheckSpec> checks(String defaultId, String defaultName) {
+    List<JsonValue> all = new ArrayList<>(list("Checks"));
+    if (isSet("Check")) {
+      all.add(0, members.get(normalized("Check")));
+    }
+    List<CheckSpec> checks = new ArrayList<>();
+    for (JsonValue check : all) {
+      String suffix = all.size() == 1 ? "" : ":" + (checks.size() + 1);
+      try {
+        checks.add(
+            new RegistrationBody(check.asObject(), hasPrograms)
+                .check(defaultId + suffix, defaultName));
+      } catch (JsonException e) {
+        throw new IllegalArgumentException("Check: " + e.getMessage());
+      }
+    }
+    return checks;
+  }
+
+  /** Returns the check that this registers. */
+  public CheckSpec check(String defaultId, String defaultName) {
+    Map<CheckKind, List<String>> kinds = new EnumMap<>(CheckKind.class);
+    for (CheckKind kind : CheckKind.PROBING) {
+      if (isSet(kind.name())) {
+        kinds.put(kind, List.of(text(kind.name())));
+      }
+    }
+    Duration ttl = duration("TTL");
+    if (!ttl.isZero()) {
+      kinds.put(CheckKind.TTL, List.of());
+    }
+    if (isSet("AliasService")) {
+      kinds.put(CheckKind.ALIAS, List.of(text("AliasService")));
+    }
+    if (hasPrograms && PROGRAMS.stream().anyMatch(this::isSet)) {
+      kinds.put(CheckKind.RUN, program());
+    }
+    if (kinds.size() != 1) {
+      throw new IllegalArgumentException(
+          "Invalid check: a check needs one of " + probing() + ", TTL and AliasService");
+    }
+    Map.Entry<CheckKind, List<String>> kind = kinds.entrySet().iterator().next();
+    Duration interval = ttl.isZero() ? duration("Interval") : ttl;
+    if (interval.isZero() && kind.getKey() == CheckKind.ALIAS) {
+      interval = CheckSpec.DEFAULT_INTERVAL; // It follows at once.
+    }
+    if (interval.isZero()) {
+      throw new IllegalArgumentException(
+          "Invalid check: a check with " + kind.getKey() + " needs an Interval");
+    }
+    Duration timeout = duration("Timeout");
+    String id = text("CheckID").isEmpty() ? text("ID") : text("CheckID");
+    return new CheckSpec(
+        id.isEmpty() ? defaultId : id,
+        text("Name").isEmpty() ? defaultName : text("Name"),
+        kind.getKey(),
+        kind.getValue(),
+        interval,
+        timeout.isZero() ? DEFAULT_TIMEOUT : timeout,
+        number("SuccessBeforePassing") > 0
+            ? number("SuccessBeforePassing")
+            : CheckSpec.DEFAULT_RISE,
+        number("FailuresBeforeCritical") > 0
+            ? number("FailuresBeforeCritical")
+            : CheckSpec.DEFAULT_FALL,
+        duration("DeregisterCriticalServiceAfter"),
+        isSet("Status") ? status() : HealthStatus.PENDING,
+        options());
+  }
+
+  /** Returns the program of a check, or a shell that runs its script. */
+  private List<String> program() {
+    String script = text("Script");
+    List<JsonValue> args = isSet("Args") ? list("Args") : list("ScriptArgs");
+    return script.isEmpty()
+        ? args.stream().map(JsonValue::asText).toList()
+        : List.of("/bin/sh", "-c", script);
+  }
+
+  private static SortedMap<String, List<String>> header(JsonValue object) {
+    SortedMap<String, List<String>> header = new TreeMap<>();
+    object
+        .asObject()
+        .members()
+        .forEach(
+            (name, value) ->
+                header.put(
+                    name,
+                    value instanceof JsonArray values
+                        ? values.elements().stream().map(JsonValue::asText).toList()
+                        : List.of(value.asText())));
+    return header;
+  }
+
+  private CheckOptions options() {
+    SortedMap<String, List<String>> header =
+        get("Header", RegistrationBody::header, new TreeMap<>());
+    String method = text("Method").toUpperCase(Locale.ROOT);
+    LocalService.requireText("TLSServerName", text("TLSServerName"), 0);
+    JsonObject.Builder unused = JsonObject.builder();
+    // Consul's definition files may have a Boolean as a string.
+    boolean verifies =
+        List.of("false", "\"false\"").contains(get("TLSSkipVerify", JsonValue::compact, ""));
+    if (isSet("TLSSkipVerify") && !verifies) { // The default; kept for clients that compare it.
+      unused.put("TLSSkipVerify", true);
+    }
+    return new CheckOptions(
+        notes(),
+        new CheckOptions.Request(
+            method.isEmpty() ? "GET" : method, header, text("Body"), !isSet("DisableRedirects")),
+        isSet("GRPCUseTLS"),
+        text("TLSServerName"),
+        /* warningFails= */ false,
+        Math.max(0, number("FailuresBeforeWarning")),
+        isSet("Separate"),
+        unused.build(),
+        verifies);
+  }
+
+  private String notes() {
+    return FreeText.truncate(text("Notes"), CheckSpec.MAX_TEXT);
+  }
+
+  /** Returns the status that this reports. */
+  public HealthStatus status() {
+    String word = text("Status");
+    for (HealthStatus status : HealthStatus.values()) {
+      if (status != HealthStatus.PENDING && status.word().equals(word)) {
+        return status;
+      }
+    }
+    throw new IllegalArgumentException(
+        "Invalid check status: Status is one of passing, warning, critical");
+  }
+}

@@ -1,0 +1,321 @@
+package io.github.serfhandler.service.definition;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonText;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckSpec;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.advice.Nearest;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The services in Consul's files with service definitions: the members {@code service}, {@code
+ * services}, {@code check} and {@code checks}. All others are settings of Consul, and mean nothing
+ * here. A check may be in another file than its service; one without a service belongs to the node.
+ * Confined to the thread that reads them.
+ *
+ * <p>A service or check that is wrong is left out, and takes no other one with it.
+ */
+public final class ServiceDefinitions {
+  /** A service or a check that begins on a line of a file in Consul's own language. */
+  private static final Pattern HCL =
+      Pattern.compile("(?m)^\\s*\"?(?:services?|checks?)\"?\\s*[={\\[]");
+
+  private static final String REMEDY =
+      "; write it as JSON, for example {\"service\": {\"name\": \"web\", \"port\": 8080}}";
+
+  private static final Set<String> SERVICE_KEYS =
+      Set.of(
+          "address",
+          "check",
+          "checks",
+          "connect",
+          "enable_tag_override",
+          "id",
+          "kind",
+          "locality",
+          "meta",
+          "name",
+          "namespace",
+          "partition",
+          "port",
+          "ports",
+          "proxy",
+          "socket_path",
+          "tagged_addresses",
+          "tags",
+          "token",
+          "weights");
+
+  private static final Set<String> CHECK_KEYS =
+      withKinds(
+          "alias_node",
+          "alias_service",
+          "args",
+          "body",
+          "check_id",
+          "deregister_critical_service_after",
+          "disable_redirects",
+          "docker_container_id",
+          "failures_before_critical",
+          "failures_before_warning",
+          "grpc_use_tls",
+          "h2ping",
+          "h2ping_use_tls",
+          "header",
+          "id",
+          "interval",
+          "method",
+          "name",
+          "namespace",
+          "notes",
+          "os_service",
+          "output_max_size",
+          "partition",
+          "script",
+          "script_args",
+          "service_id",
+          "shell",
+          "status",
+          "success_before_passing",
+          "tcp_use_tls",
+          "timeout",
+          "tls_server_name",
+          "tls_skip_verify",
+          "token",
+          "ttl");
+
+  private final Map<String, LocalService> services = new LinkedHashMap<>();
+
+  /** The services of the settings, as in the tag {@code svc}. They have no IDs of their own. */
+  private final Set<String> inSettings = new HashSet<>();
+
+  private final List<String> problems = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
+
+  /**
+   * Reads files.
+   *
+   * @param configured the services of the settings, which count if a file has one of them as well
+   * @param files the text of each file by its path, in the order of their names
+   */
+  public ServiceDefinitions(List<LocalService> configured, Map<String, String> files) {
+    configured.forEach(service -> services.put(service.id(), service));
+    configured.forEach(service -> inSettings.add(service.toString()));
+    Map<String, Map<String, JsonValue>> parsed = new LinkedHashMap<>();
+    files.forEach((file, text) -> attempt(file, () -> parsed.put(file, parse(file, text))));
+    parsed.forEach((file, members) -> addAll(file, "service", members, this::addService));
+    parsed.forEach(
+        (file, members) -> {
+          boolean isBesideServices = !all(members, "service").isEmpty();
+          addAll(file, "check", members, check -> addCheck(file, check, isBesideServices));
+        });
+  }
+
+  /** Returns the services with those of the settings, and an entry for the checks of the node. */
+  public List<LocalService> services() {
+    return List.copyOf(services.values());
+  }
+
+  /** Returns one line for each thing that is left out, with its file, its name and the reason. */
+  public List<String> problems() {
+    return List.copyOf(problems);
+  }
+
+  /**
+   * Returns one line for each check that stands beside the services of a file and counts for the
+   * whole node, which few people expect.
+   */
+  public List<String> warnings() {
+    return List.copyOf(warnings);
+  }
+
+  private static Set<String> withKinds(String... keys) {
+    Set<String> all = new HashSet<>(List.of(keys));
+    CheckKind.PROBING.forEach(kind -> all.add(kind.type()));
+    return Set.copyOf(all);
+  }
+
+  private void attempt(String file, Runnable step) {
+    try {
+      step.run();
+    } catch (IllegalArgumentException | JsonException e) {
+      problems.add(SafeText.escape(file) + ": " + e.getMessage());
+    }
+  }
+
+  private void addAll(
+      String file, String kind, Map<String, JsonValue> members, Consumer<JsonObject> step) {
+    int number = 0;
+    for (JsonValue one : all(members, kind)) {
+      number++;
+      String place = kind + " " + number;
+      attempt(file, () -> named(kind, place, one, step));
+    }
+  }
+
+  private static Map<String, JsonValue> parse(String file, String text) {
+    if (file.endsWith(".hcl") || !text.stripLeading().startsWith("{")) {
+      if (HCL.matcher(text).find()) {
+        throw new IllegalArgumentException("is HCL, which only Consul reads" + REMEDY);
+      } else if (file.endsWith(".hcl") || text.isBlank()) {
+        return Map.of(); // Settings of Consul.
+      }
+    }
+    Map<String, JsonValue> members = new LinkedHashMap<>();
+    JsonValue.parseWritten(text)
+        .asObject()
+        .members()
+        .forEach((name, value) -> members.put(name.toLowerCase(Locale.ROOT), value));
+    if (members.containsKey("name")) {
+      throw new IllegalArgumentException("has a name, but no service" + REMEDY);
+    }
+    return members;
+  }
+
+  /** Reads an object whose keys must be known. */
+  private RegistrationBody body(JsonObject definition, Set<String> keys) {
+    for (String key : unknown(definition, keys)) {
+      List<String> known = keys.stream().sorted().toList();
+      throw new IllegalArgumentException(
+          SafeText.escape(key) + ": unknown key" + Nearest.hint(key, known));
+    }
+    return new RegistrationBody(definition, /* hasPrograms= */ true);
+  }
+
+  private static List<String> unknown(JsonObject definition, Set<String> keys) {
+    List<String> unknown = new ArrayList<>();
+    definition
+        .members()
+        .forEach(
+            (key, value) -> {
+              if (!value.isNull() && keys.stream().noneMatch(known -> isSame(known, key))) {
+                unknown.add(key);
+              }
+            });
+    return unknown;
+  }
+
+  /** Returns the keys of a registration that have no effect: a check, or a service with its own. */
+  public static List<String> unknownKeys(JsonObject registration, boolean isCheck) {
+    if (isCheck) {
+      return unknown(registration, CHECK_KEYS);
+    }
+    List<String> unknown = unknown(registration, SERVICE_KEYS);
+    for (JsonValue check : checksOf(registration)) {
+      if (check instanceof JsonObject object) { // An empty value of any type means no check.
+        unknown.addAll(unknown(object, CHECK_KEYS));
+      }
+    }
+    return unknown;
+  }
+
+  private static List<JsonValue> checksOf(JsonObject service) {
+    Map<String, JsonValue> members = new LinkedHashMap<>();
+    service.members().forEach((name, value) -> members.put(name.toLowerCase(Locale.ROOT), value));
+    return all(members, "check");
+  }
+
+  private static boolean isSame(String one, String other) {
+    return one.replace("_", "").equalsIgnoreCase(other.replace("_", ""));
+  }
+
+  /**
+   * Adds the name of a service or check to a message that does not have it.
+   *
+   * @param place stands for a missing name
+   */
+  private static void named(
+      String kind, String place, JsonValue definition, Consumer<JsonObject> step) {
+    try {
+      step.accept(definition.asObject());
+    } catch (IllegalArgumentException | JsonException e) {
+      String message = String.valueOf(e.getMessage());
+      String name = place;
+      if (definition instanceof JsonObject object) {
+        for (Map.Entry<String, JsonValue> one : object.members().entrySet()) {
+          if (isSame("name", one.getKey()) && one.getValue() instanceof JsonText text) {
+            name = kind + " " + SafeText.quote(text.asText());
+          }
+        }
+      }
+      throw new IllegalArgumentException(
+          message.startsWith(kind + " ") ? message : name + ": " + message, e);
+    }
+  }
+
+  /** Returns the elements of a member and of its plural, which may be a list or one value. */
+  private static List<JsonValue> all(Map<String, JsonValue> members, String name) {
+    List<JsonValue> all = new ArrayList<>();
+    for (String key : List.of(name, name + "s")) {
+      JsonValue value = members.getOrDefault(key, JsonArray.EMPTY);
+      all.addAll(value instanceof JsonArray list ? list.elements() : List.of(value));
+    }
+    all.removeIf(JsonValue::isNull);
+    return all;
+  }
+
+  private void addService(JsonObject definition) {
+    RegistrationBody body = body(definition, SERVICE_KEYS);
+    for (JsonValue check : checksOf(definition)) {
+      RegistrationBody unused = body(check.asObject(), CHECK_KEYS);
+    }
+    LocalService service = body.service("", address(body)).asConfigured();
+    if (services.containsKey(service.id())) {
+      throw new IllegalArgumentException(
+          "there is another service with the ID %s; give one of them another id"
+              .formatted(SafeText.quote(service.id())));
+    }
+    if (inSettings.contains(service.toString())) {
+      throw new IllegalArgumentException(
+          service + " is also in the setting services; remove it there or here");
+    }
+    services.put(service.id(), service);
+  }
+
+  private static @Nullable InetAddress address(RegistrationBody body) {
+    String text = body.text("Address");
+    InetAddress address = Addresses.parse(text);
+    if (address == null && !text.isEmpty() && !text.equals("localhost")) {
+      throw new IllegalArgumentException(
+          "the address %s is a host name; write an IP address".formatted(SafeText.quote(text)));
+    }
+    return address == null || address.isLoopbackAddress() ? null : address;
+  }
+
+  private void addCheck(String file, JsonObject definition, boolean isBesideServices) {
+    RegistrationBody body = body(definition, CHECK_KEYS);
+    String id = body.text("ServiceID");
+    String name = body.text("Name");
+    LocalService owner = services.get(id.isEmpty() ? LocalService.CONFIGURED_NODE : id);
+    if (owner == null && !id.isEmpty()) {
+      throw new IllegalArgumentException(
+          "there is no service with the ID %s; correct service_id, or that service"
+              .formatted(SafeText.quote(id)));
+    }
+    List<CheckSpec> checks = new ArrayList<>(owner == null ? List.of() : owner.checks());
+    checks.add(body.check(name.isEmpty() ? "service:" + id : name, name));
+    LocalService next =
+        owner == null ? LocalService.node(checks, Owner.OPERATOR) : owner.with(checks);
+    services.put(next.id(), next);
+    if (id.isEmpty() && isBesideServices) {
+      warnings.add(
+          "%s: while the check %s fails, all services of this node are out of use; if it belongs to one service, write it inside that, or add its service_id"
+              .formatted(SafeText.escape(file), SafeText.quote(name)));
+    }
+  }
+}

@@ -1,0 +1,104 @@
+package io.github.serfhandler.service.definition;
+
+import io.github.serfhandler.catalog.InstanceMetadata.Weights;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckOptions;
+import io.github.serfhandler.service.check.CheckSecrets;
+import io.github.serfhandler.service.check.CheckSpec;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.check.Probe;
+import java.util.List;
+
+/**
+ * Writes a registration, which {@link RegistrationBody} reads: for the file, and as the {@code
+ * Definition} of a check. Consul's answers have other members; package {@code api} writes those.
+ * Stateless.
+ */
+public final class ServiceJson {
+  private ServiceJson() {}
+
+  /** Returns a service without its checks. */
+  public static JsonObject service(LocalService service) {
+    ServiceDetails details = service.details();
+    JsonObject.Builder meta = JsonObject.builder();
+    service.meta().forEach(meta::put);
+    JsonObject.Builder json =
+        JsonObject.builder()
+            .put("ID", service.id())
+            .put("Name", service.registeredName())
+            .put("Port", service.port())
+            .put("Address", service.registeredAddress())
+            .put("Tags", JsonArray.ofTexts(service.tags()))
+            .put("Meta", meta.build());
+    if (!details.weights().equals(Weights.NONE)) {
+      json.put(
+          "Weights",
+          JsonObject.builder()
+              .put("Passing", details.weights().passing())
+              .put("Warning", details.weights().warning())
+              .build());
+    }
+    JsonObject.Builder addresses = JsonObject.builder();
+    details
+        .taggedAddresses()
+        .forEach(
+            (network, place) ->
+                addresses.put(
+                    network,
+                    JsonObject.builder()
+                        .put("Address", place.address())
+                        .put("Port", place.port())
+                        .build()));
+    if (!details.taggedAddresses().isEmpty()) {
+      json.put("TaggedAddresses", addresses.build());
+    }
+    details.unused().members().forEach(json::put);
+    return json.build();
+  }
+
+  /**
+   * Returns a check.
+   *
+   * @param hasSecrets whether the reader may see what {@link CheckSecrets} hides
+   */
+  public static JsonObject check(CheckSpec check, boolean hasSecrets) {
+    CheckOptions options = check.options();
+    JsonObject.Builder json =
+        JsonObject.builder()
+            .put("CheckID", check.id())
+            .put("Name", check.name())
+            .put("Notes", options.notes())
+            .put("Interval", GoDuration.text(check.interval()))
+            .put("Timeout", GoDuration.text(check.timeout()))
+            .put("SuccessBeforePassing", check.rise())
+            .put("FailuresBeforeWarning", options.warnAfter())
+            .put("FailuresBeforeCritical", check.fall())
+            .put("DeregisterCriticalServiceAfter", GoDuration.text(check.deregisterAfter()));
+    if (check.first() != HealthStatus.PENDING) {
+      json.put("Status", check.first().word());
+    }
+    if (options.separate()) {
+      json.put("Separate", true);
+    }
+    Probe probe = check.probe();
+    if (probe != null) {
+      probe.describe(check, json, hasSecrets);
+    } else if (check.kind() == CheckKind.TTL) {
+      json.put("TTL", GoDuration.text(check.interval()));
+    } else if (check.kind() == CheckKind.ALIAS) {
+      json.put("AliasService", check.target().get(0));
+    } else {
+      json.put("Args", JsonArray.ofTexts(hasSecrets ? check.target() : List.of()));
+    }
+    if (!options.serverName().isEmpty()) {
+      json.put("TLSServerName", options.serverName());
+    }
+    if (options.verifiesCertificate()) {
+      json.put("TLSSkipVerify", false);
+    }
+    options.unused().members().forEach(json::put);
+    return json.build();
+  }
+}

@@ -1,0 +1,624 @@
+package io.github.serfhandler.service.legacy;
+
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.UpdateResult;
+import io.github.serfhandler.config.metadata.NodeMetadata;
+import io.github.serfhandler.config.metadata.PublishedMetadata;
+import io.github.serfhandler.config.metadata.SharedMetadata;
+import io.github.serfhandler.config.publish.Broadcaster;
+import io.github.serfhandler.config.publish.TooLongException;
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.legacy.MetadataPlan.Other;
+import io.github.serfhandler.service.registry.Announcer;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.DoubleSupplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes the tags and metadata of this node's services as configuration of their products, as
+ * {@link MetadataPlan} says. Thread-safe; works on a thread of its own, which starts when there are
+ * services or metadata, and wakes up when something has changed here or on other nodes.
+ *
+ * <p>It does so only while nodes of older versions are there, which do not know the record of this
+ * one. What belongs to nodes or services that have been gone for a day is deleted by the first node
+ * that may do so.
+ *
+ * <p>Where the API needs no token, every local user can register. So a node that signs what it
+ * publishes leaves out what was registered without a token, here and in its record.
+ */
+public final class MetadataPublisher implements SnapshotListener, AutoCloseable {
+  /**
+   * How often the same key may change one after the other. A database that fails over, or somebody
+   * who tests that, must not leave two primaries.
+   */
+  private static final int BURST = 30;
+
+  /**
+   * The time after which a key may change once more, for an application that registers again and
+   * again with other values.
+   */
+  private static final long PAUSE_NANOS = Duration.ofSeconds(10).toNanos();
+
+  /** How long something superfluous stays at least: an application may just restart. */
+  private static final long CLEANING_NANOS = Duration.ofSeconds(30).toNanos();
+
+  /** For each node of the cluster, so that they do not all publish at the same time. */
+  private static final long CLEANING_NANOS_PER_NODE = Duration.ofMillis(500).toNanos();
+
+  /** How long a key stays that belongs to nobody. Serf forgets a node a day after its end. */
+  private static final long UNUSED_NANOS = Duration.ofDays(1).toNanos();
+
+  /** How long new metadata need to other nodes, where they must not be later than the service. */
+  private static final long ARRIVAL_NANOS = Duration.ofMillis(300).toNanos();
+
+  private static final int MAX_LOGGED_ONCE = 1000;
+
+  private final LocalServices services;
+  private final Replica replica;
+  private final UnaryOperator<Update> signer;
+  private final @Nullable Broadcaster broadcaster;
+  private final Clock clock;
+  private final DoubleSupplier random;
+  private final System.Logger log;
+  private final WorkerThread worker = new WorkerThread();
+  private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
+  private volatile @Nullable PublishedMetadata known;
+
+  /** Why the tags and metadata of services are not published. */
+  private volatile SortedMap<Service, String> unpublished = new TreeMap<>();
+
+  // Used by the worker.
+
+  private final Map<Service, Memory> memories = new HashMap<>();
+
+  /** Whether this node signs. */
+  private boolean signs;
+
+  /** When each key that has changed may change {@link #BURST} times at once again. */
+  private final Map<Key, Long> rested = new HashMap<>();
+
+  /** When each unused key may be deleted. */
+  private final Map<Key, Long> unused = new HashMap<>();
+
+  private final Set<String> logged = new HashSet<>();
+
+  /**
+   * A service of this node. Immutable.
+   *
+   * @param metadata null if it is at no place, or at that of somebody else
+   */
+  public record Source(
+      LocalService service, @Nullable InstanceMetadata metadata, boolean isWithoutToken) {}
+
+  private record Service(String product, String name) implements Comparable<Service> {
+    @Override
+    public int compareTo(Service other) {
+      return toString().compareTo(other.toString());
+    }
+
+    /** Returns the key of what all instances have in common; empty if the name is too long. */
+    Optional<Key> sharedKey() {
+      try {
+        return Optional.of(SharedMetadata.key(product, name));
+      } catch (RejectedException e) {
+        return Optional.empty();
+      }
+    }
+
+    @Override
+    public String toString() {
+      return product + "/" + name;
+    }
+  }
+
+  /**
+   * The instances of a service on this node by their place. Immutable.
+   *
+   * @param signable the same without what was registered without a token
+   */
+  private record Registered(
+      SortedMap<String, InstanceMetadata> all, SortedMap<String, InstanceMetadata> signable) {
+    static final Registered NONE = new Registered(new TreeMap<>(), new TreeMap<>());
+
+    boolean hasMetadata() {
+      return all.values().stream().anyMatch(one -> !one.isEmpty());
+    }
+  }
+
+  /**
+   * What may not be published, as long as it is registered. Immutable.
+   *
+   * @param isTooLong whether other nodes see these instances without any metadata instead
+   */
+  private record Failure(Registered registered, boolean isTooLong, String reason) {}
+
+  /** What this node remembers of a service from one look to the next. */
+  private static final class Memory {
+    /** When to look for superfluous keys. */
+    long cleaning;
+
+    /** Whether there were some at the last look. They go if that is still so at the next one. */
+    boolean isSuperfluous;
+
+    @Nullable Failure failure;
+
+    Memory(long now) {
+      cleaning = now + CLEANING_NANOS;
+    }
+  }
+
+  /**
+   * What is known when this node looks for something to publish. Immutable.
+   *
+   * @param all the instances, also those that are out of service or on failed nodes
+   */
+  private record Round(
+      Broadcaster to, Snapshot seen, View all, PublishedMetadata published, long now) {}
+
+  /**
+   * Creates a publisher that waits for the first pass of discovery, and for {@link #show}.
+   *
+   * @param signer signs an update if this node has a key for that; throws a {@link
+   *     RejectedException} if the nodes would not accept it
+   * @param broadcaster null if this node does not synchronise its configuration: then nothing is
+   *     published, and the log says so
+   * @param random returns numbers from 0 to 1
+   */
+  public MetadataPublisher(
+      LocalServices services,
+      Replica replica,
+      UnaryOperator<Update> signer,
+      @Nullable Broadcaster broadcaster,
+      Clock clock,
+      DoubleSupplier random,
+      System.Logger log) {
+    this.services = services;
+    this.replica = replica;
+    this.signer = signer;
+    this.broadcaster = broadcaster;
+    this.clock = clock;
+    this.random = random;
+    this.log = log;
+    this.signs = signs(signer);
+    services.signs(signs);
+    services.onMetadata(worker::signal);
+  }
+
+  private static boolean signs(UnaryOperator<Update> signer) {
+    try {
+      return signer
+          .apply(Update.of(new Key("any", "any"), 1, JsonObject.EMPTY))
+          .signature()
+          .isPresent();
+    } catch (RejectedException e) {
+      return false;
+    }
+  }
+
+  @Override
+  public void passed(PassResult result) {
+    boolean isNew = !snapshot.catalog().equals(result.snapshot().catalog());
+    show(result.snapshot());
+    PublishedMetadata published = known;
+    boolean isNeeded =
+        !services.services().isEmpty() || (published != null && !published.isEmpty());
+    if (isNeeded && !worker.isStarted()) {
+      worker.start("metadata-publisher", () -> publish(System.nanoTime()), log);
+    } else if (isNew) {
+      worker.signal();
+    }
+  }
+
+  /** Returns the services whose tags and metadata other nodes do not see. Any thread may ask. */
+  public List<Problem> problems() {
+    return unpublished.entrySet().stream()
+        .map(
+            one ->
+                Problem.warning(
+                        Kind.SERVICE,
+                        "other nodes do not see the tags and metadata of " + one.getKey())
+                    .because(one.getValue())
+                    .naming(one.getKey().toString()))
+        .toList();
+  }
+
+  public void show(Snapshot next) {
+    snapshot = next;
+  }
+
+  /** Takes what all nodes have published. Does not wait. */
+  public void show(PublishedMetadata published) {
+    known = published;
+    worker.signal();
+  }
+
+  /** Publishes what is due, and returns the nanoseconds until the next call. */
+  public long publish(long now) throws InterruptedException {
+    PublishedMetadata published = known;
+    if (published == null) {
+      return WorkerThread.NEVER;
+    }
+    Snapshot seen = snapshot;
+    Map<String, Service> ids = new HashMap<>();
+    long needed = services.olderNodesIn();
+    SortedMap<Service, Registered> registered =
+        needed > 0 && !signs ? new TreeMap<>() : registered(seen, ids);
+    SortedMap<Service, String> problems = new TreeMap<>();
+    Map<Service, Long> delays = new HashMap<>();
+    long next = WorkerThread.NEVER;
+    if (needed > 0) {
+      next = needed; // All nodes have them in the record of this one.
+    } else if (broadcaster == null) {
+      registered.forEach((service, one) -> warn(service, one, problems));
+    } else {
+      Round round = new Round(broadcaster, seen, seen.withFailed(), published, now);
+      next = deleteUnused(round);
+      published.forEach(
+          (product, node) -> {
+            if (node.node().equals(seen.self())) {
+              registered.putIfAbsent(new Service(product, node.service()), Registered.NONE);
+            }
+          });
+      memories.keySet().retainAll(registered.keySet());
+      rested.values().removeIf(time -> time - now <= 0);
+      for (Map.Entry<Service, Registered> one : registered.entrySet()) {
+        Memory memory = memories.computeIfAbsent(one.getKey(), name -> new Memory(now));
+        Work work = new Work(round, one.getKey(), one.getValue(), memory);
+        next = Math.min(next, work.run());
+        delays.put(one.getKey(), work.isChanging ? ARRIVAL_NANOS : 0);
+        if (!work.problem().isEmpty()) {
+          problems.put(one.getKey(), work.problem());
+        }
+      }
+    }
+    registered.forEach((service, one) -> warnOfUnsigned(service, one, problems));
+    unpublished = problems;
+    if (needed > 0) {
+      return next;
+    }
+    Map<String, Long> byId = new HashMap<>();
+    ids.forEach((id, service) -> byId.put(id, delays.getOrDefault(service, 0L)));
+    services.announceAfter(byId);
+    return next;
+  }
+
+  private void warn(Service service, Registered registered, Map<Service, String> problems) {
+    if (registered.hasMetadata()) {
+      problems.put(
+          service, "this node does not synchronise its configuration; set config.sync to on");
+      warnOnce(
+          "the tags and metadata of this node's services are not published, because it does not"
+              + " synchronise its configuration; set config.sync to on");
+    }
+  }
+
+  private void warnOfUnsigned(
+      Service service, Registered registered, Map<Service, String> problems) {
+    if (signs && !registered.all().equals(registered.signable())) {
+      problems.put(
+          service,
+          "they were registered without a token, and this node signs its configuration; set"
+              + " api.token, or write them in the settings (services)");
+      warnOnce(
+          "the tags and metadata that applications have registered without a token are not published, because this node signs its configuration; set api.token, or write them in the settings (services)");
+    }
+  }
+
+  private void warnOnce(String text) {
+    if (logged.size() < MAX_LOGGED_ONCE && logged.add(text)) {
+      log.log(Level.WARNING, text);
+    }
+  }
+
+  /** Returns how long a node waits with something that all nodes could do, or all have to. */
+  private long spread() {
+    double nodes = random.getAsDouble() * snapshot.catalog().nodes().size();
+    return (long) (nodes * CLEANING_NANOS_PER_NODE);
+  }
+
+  /** Deletes what has been unused for long, and returns the nanoseconds until the next call. */
+  private long deleteUnused(Round round) throws InterruptedException {
+    long now = round.now();
+    Set<Key> found = round.published().unused(round.seen());
+    unused.keySet().retainAll(found);
+    long next = WorkerThread.NEVER;
+    for (Key key : found) {
+      long due = unused.computeIfAbsent(key, name -> now + UNUSED_NANOS + spread());
+      if (due - now > 0) {
+        next = Math.min(next, due - now);
+        continue;
+      }
+      unused.put(key, now + UNUSED_NANOS); // If it fails, another node may succeed.
+      try {
+        UpdateResult unusedResult = replica.apply(next(key, Optional.empty()), "unused");
+        round.to().send(key);
+      } catch (RejectedException | StoreException e) {
+        log.log(Level.DEBUG, "cannot delete " + key + ": " + e.getMessage());
+      }
+    }
+    return next;
+  }
+
+  /**
+   * Returns the next version. It is at least the number of minutes since 1970, so that a new node
+   * that does not have the key yet exceeds the version of the others.
+   */
+  private Update next(Key key, Optional<JsonObject> content) throws InterruptedException {
+    long number = replica.newest(key).map(update -> update.version().number() + 1).orElse(0L);
+    long minutes = Duration.ofMillis(clock.millis()).toMinutes();
+    return signer.apply(Update.of(key, Math.max(number, minutes), content));
+  }
+
+  /** Returns the instances of each service on this node, and the service of each ID. */
+  private SortedMap<Service, Registered> registered(Snapshot seen, Map<String, Service> ids) {
+    SortedMap<Service, Registered> all = new TreeMap<>();
+    String firstProduct = seen.defaultProduct().orElse("");
+    InetAddress node = seen.node(seen.self()).map(Node::addr).orElse(null);
+    for (Source source : services.sources(node)) {
+      LocalService service = source.service();
+      String product = service.product().isEmpty() ? firstProduct : service.product();
+      if (product.isEmpty()) {
+        continue; // The node does not belong to a product yet.
+      }
+      Service name = new Service(product, service.name());
+      ids.put(service.id(), name);
+      InstanceMetadata metadata = source.metadata();
+      if (metadata == null) {
+        continue;
+      }
+      Registered instances =
+          all.computeIfAbsent(name, unseen -> new Registered(new TreeMap<>(), new TreeMap<>()));
+      String place = NodeMetadata.place(service.addr(), service.port());
+      instances.all().merge(place, metadata, Announcer::both);
+      instances
+          .signable()
+          .merge(
+              place, source.isWithoutToken() ? InstanceMetadata.NONE : metadata, Announcer::both);
+    }
+    return all;
+  }
+
+  /** What there is to do for one service. */
+  private final class Work {
+    private final Round round;
+    private final Service service;
+    private final Registered registered;
+    private final Memory memory;
+
+    /** Whether other nodes do not see the metadata yet. */
+    private boolean isChanging;
+
+    Work(Round round, Service service, Registered registered, Memory memory) {
+      this.round = round;
+      this.service = service;
+      this.registered = registered;
+      this.memory = memory;
+      if (memory.failure != null && !memory.failure.registered().equals(registered)) {
+        memory.failure = null;
+      }
+    }
+
+    /** Returns why other nodes do not see what is registered; empty if they do, or will soon. */
+    String problem() {
+      return memory.failure == null ? "" : memory.failure.reason();
+    }
+
+    /** Publishes what is due, and returns the nanoseconds until the next call. */
+    long run() throws InterruptedException {
+      if (memory.failure != null && !memory.failure.isTooLong()) {
+        return WorkerThread.NEVER;
+      }
+      long now = round.now();
+      MetadataPlan.State state =
+          state(
+              round.published().shared(service.product(), service.name()),
+              round.published().ofNode(service.product(), service.name(), round.seen().self()));
+      isChanging = !plan(state).equals(MetadataPlan.NOTHING);
+      if (isChanging) {
+        // This node may have published more than others have shown it yet.
+        return publish(plan(newest()));
+      } else if (memory.cleaning - now > 0) {
+        return memory.cleaning - now;
+      }
+      boolean wasSuperfluous = memory.isSuperfluous;
+      boolean isSuperfluous = !clean(state).equals(MetadataPlan.NOTHING);
+      memory.isSuperfluous = isSuperfluous && !wasSuperfluous;
+      long wait = CLEANING_NANOS + (memory.isSuperfluous ? spread() : 0);
+      memory.cleaning = now + wait;
+      return isSuperfluous && wasSuperfluous ? Math.min(wait, publish(clean(newest()))) : wait;
+    }
+
+    private MetadataPlan.State state(
+        Optional<SharedMetadata> shared, SortedMap<String, InstanceMetadata> own) {
+      SortedMap<String, InstanceMetadata> shown =
+          new TreeMap<>(signs ? registered.signable() : registered.all());
+      if (memory.failure != null) {
+        shown.replaceAll((place, metadata) -> InstanceMetadata.NONE);
+      }
+      return new MetadataPlan.State(shown, shared, own);
+    }
+
+    /** Returns the state as this node's own copy has it now. */
+    private MetadataPlan.State newest() throws InterruptedException {
+      Optional<Key> sharedKey = service.sharedKey();
+      Optional<JsonObject> shared =
+          sharedKey.isEmpty() ? Optional.empty() : content(sharedKey.get());
+      Key ownKey = ownKey();
+      return state(
+          shared.map(SharedMetadata::of),
+          content(ownKey)
+              .flatMap(content -> NodeMetadata.of(ownKey, content))
+              .map(NodeMetadata::instances)
+              .orElse(new TreeMap<>()));
+    }
+
+    private Key ownKey() {
+      return NodeMetadata.key(service.product(), round.seen().self(), service.name());
+    }
+
+    private Optional<JsonObject> content(Key key) throws InterruptedException {
+      return replica.newest(key).flatMap(Update::content);
+    }
+
+    private MetadataPlan plan(MetadataPlan.State state) {
+      return MetadataPlan.now(
+          state,
+          service.sharedKey().isEmpty()
+              || (state.shared().isEmpty() && others().stream().anyMatch(Other::isShared)));
+    }
+
+    private MetadataPlan clean(MetadataPlan.State state) {
+      List<String> gone = new ArrayList<>(state.own().keySet());
+      gone.removeAll(state.registered().keySet());
+      for (Instance one : instances()) {
+        if (one.node().equals(round.seen().self())) {
+          gone.remove(NodeMetadata.place(one.source().addr(), one.port()));
+        }
+      }
+      return MetadataPlan.later(state, gone, others(), service.sharedKey().isPresent());
+    }
+
+    private List<Other> others() {
+      PublishedMetadata published = round.published();
+      return instances().stream()
+          .filter(one -> !one.node().equals(round.seen().self()))
+          .map(
+              one ->
+                  new Other(
+                      published.of(service.product(), service.name(), one),
+                      published.isShared(service.product(), service.name(), one)))
+          .toList();
+    }
+
+    private List<Instance> instances() {
+      Snapshot seen = round.seen();
+      if (seen.subscription().products().contains(service.product())) {
+        return round.all().instances(service.product(), service.name());
+      }
+      ProductSubscription other = ProductSubscription.of(List.of(service.product()), List.of());
+      return new Snapshot(seen.self(), seen.catalog(), seen.catalog().view(other), Map.of())
+          .withFailed()
+          .instances(service.product(), service.name());
+    }
+
+    /** Publishes a plan, and returns the nanoseconds until that is possible. */
+    private long publish(MetadataPlan plan) throws InterruptedException {
+      if (plan.equals(MetadataPlan.NOTHING)) {
+        return WorkerThread.NEVER; // The change has not come back yet.
+      }
+      long now = round.now();
+      Key key = plan.shared().isPresent() ? service.sharedKey().orElseThrow() : ownKey();
+      long rest = rested.getOrDefault(key, now);
+      long wait = rest - (BURST - 1) * PAUSE_NANOS - now;
+      if (wait > 0) {
+        warnOnce(
+            "%s changes its tags or metadata again and again; other nodes see only one change in %d s"
+                .formatted(service, Duration.ofNanos(PAUSE_NANOS).toSeconds()));
+        return wait;
+      }
+      try {
+        Update next = sendable(key, plan);
+        if (next.signature().isPresent() && !signs) { // The key could not be read at the start.
+          signs = true;
+          services.signs(true);
+          return 0;
+        }
+        if (!round.seen().subscription().products().contains(key.product())) {
+          replica.keep(key.product()); // Otherwise it would not be sent.
+        }
+        UpdateResult unusedResult = replica.apply(next, "registration");
+        round.to().send(key);
+        rested.put(key, rest + PAUSE_NANOS);
+        log.log(Level.INFO, "published the tags and metadata of %s: %s".formatted(service, next));
+      } catch (RejectedException | TooLongException e) {
+        if (!isChanging) { // What is shown is right.
+          memory.cleaning = now + UNUSED_NANOS;
+          return UNUSED_NANOS;
+        }
+        boolean isTooLong = e instanceof TooLongException && memory.failure == null;
+        memory.failure = new Failure(registered, isTooLong, String.valueOf(e.getMessage()));
+        warnOnce(
+            "cannot publish the tags and metadata of %s: %s".formatted(service, e.getMessage()));
+        return isTooLong ? 0 : WorkerThread.NEVER; // Once more, without them.
+      } catch (StoreException e) {
+        log.log(Level.DEBUG, "cannot publish " + key + ", trying again: " + e.getMessage());
+        return Duration.ofSeconds(1).toNanos();
+      } catch (RuntimeException e) { // The other services must not wait for this one.
+        memory.failure = new Failure(registered, /* isTooLong= */ false, "internal error");
+        log.log(
+            Level.ERROR,
+            "internal error while the tags of %s were published".formatted(service),
+            e);
+      }
+      return WorkerThread.NEVER;
+    }
+
+    /**
+     * Returns the update of a plan. If it is too long, without the instances that this node had
+     * before: an application may restart at another port each time.
+     */
+    private Update sendable(Key key, MetadataPlan plan) throws InterruptedException {
+      try {
+        Update next = next(key, content(plan));
+        round.to().requireSendable(next);
+        return next;
+      } catch (TooLongException e) {
+        MetadataPlan smaller = plan.only(registered.all().keySet());
+        if (smaller.equals(plan)) {
+          throw e;
+        }
+        return sendable(key, smaller);
+      }
+    }
+
+    /** Returns the content of the key; empty to delete it. */
+    private Optional<JsonObject> content(MetadataPlan plan) {
+      if (plan.shared().isPresent()) {
+        return plan.shared().map(SharedMetadata::content);
+      }
+      NodeMetadata own =
+          new NodeMetadata(round.seen().self(), service.name(), plan.own().orElseThrow());
+      if (own.isTooLong()) {
+        throw new TooLongException("they are too long; remove some");
+      }
+      return own.instances().isEmpty() ? Optional.empty() : Optional.of(own.content());
+    }
+  }
+
+  /** Ends the thread; idempotent. */
+  @Override
+  public void close() {
+    services.onMetadata(null);
+    worker.close();
+  }
+}

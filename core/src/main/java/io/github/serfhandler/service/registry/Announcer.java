@@ -1,0 +1,623 @@
+package io.github.serfhandler.service.registry;
+
+import io.github.serfhandler.catalog.CheckProfile;
+import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.Listing;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.service.check.CheckProfiles;
+import io.github.serfhandler.service.check.CheckResult;
+import io.github.serfhandler.service.check.CheckState;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.service.definition.ServiceDetails;
+import io.github.serfhandler.service.replication.NodeRecords;
+import io.github.serfhandler.service.replication.RecordExchange;
+import io.github.serfhandler.service.replication.RecordedService;
+import io.github.serfhandler.service.replication.RecordedService.State;
+import io.github.serfhandler.service.tags.ManagedTags;
+import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.service.tags.TagPlan;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a service of this node is announced, and whether as one that is in use. Used
+ * under the lock of {@link LocalServices}.
+ *
+ * <p>{@link #stateOf} has all reasons, in their order. Its answers go two ways: into the record,
+ * which other nodes get at once, and into a {@link TagPlan}, which only adds what has space in the
+ * tags. {@link ServiceMonitor} sets these when Serf may be disturbed again.
+ */
+public final class Announcer {
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+
+  /** For so long, the thread that sets the tags uses the record of the one that sends it. */
+  private static final long RECORD_NANOS = Duration.ofMillis(5).toNanos();
+
+  /**
+   * What services leave free in the tags while all nodes read the record: for the tag of the peer
+   * port, and those that people set.
+   */
+  private static final int SPARE_TAG_BYTES = 56;
+
+  /** How long a new service waits for its metadata at most. */
+  private static final long MAX_METADATA_NANOS = Duration.ofSeconds(1).toNanos();
+
+  private final Registrations registrations;
+  private final Drains drains;
+  private final AnnouncedTags tags;
+  private final BooleanSupplier hasPublisher;
+  private final LongSupplier nanoTime;
+
+  final FailOpenPolicy failOpen;
+
+  /** The last one. */
+  private TagPlan plan = new TagPlan(new ServiceTags(Map.of()), ManagedTags.NONE, Set.of(), "");
+
+  /** When the last record was made; null if something has changed since. */
+  private @Nullable Long recordedAt;
+
+  /** The hash of the last record. */
+  private String told = "";
+
+  /** Whether it has changed since the last {@link #hasNews}. */
+  private boolean hasNews;
+
+  /** Whether a product that only a removed service had may leave the tags. */
+  private boolean hasNewSettings;
+
+  /**
+   * Creates it before the first plan.
+   *
+   * @param hasPublisher returns whether anybody publishes the metadata of services
+   */
+  Announcer(
+      Registrations registrations,
+      Drains drains,
+      AnnouncedTags tags,
+      BooleanSupplier hasPublisher,
+      LongSupplier nanoTime) {
+    this.registrations = registrations;
+    this.drains = drains;
+    this.tags = tags;
+    this.hasPublisher = hasPublisher;
+    this.nanoTime = nanoTime;
+    this.failOpen = new FailOpenPolicy(registrations);
+  }
+
+  /** Returns the states of the services that are at a place, and that the settings do not hide. */
+  private Map<Registration, TagPlan.State> states(StateReport report) {
+    Map<Registration, TagPlan.State> states = new LinkedHashMap<>();
+    Predicate<Registration> isShadowed = tags.shadowed();
+    for (Registration one : registrations.counted()) {
+      if (!one.isUnresolved()) {
+        states.put(one, stateOf(one, report, isShadowed));
+      }
+    }
+    return states;
+  }
+
+  private Map<String, SharedAddress> addresses(Map<Registration, TagPlan.State> states) {
+    return SharedAddress.byPlace(states, registrations.guests(), drains::isInMaintenance);
+  }
+
+  /** Returns the registrations whose tags a shared address does not have in its present state. */
+  Set<Registration> undescribed() {
+    Set<Registration> found = new HashSet<>();
+    for (SharedAddress address : addresses(states(report())).values()) {
+      found.addAll(address.all());
+      address.described().forEach(found::remove);
+    }
+    return found;
+  }
+
+  /** Returns what other nodes are told of a service; pending leaves them with what they know. */
+  private TagPlan.State stateOf(
+      Registration one, StateReport report, Predicate<Registration> isShadowed) {
+    HealthStatus status = one.checks.worst();
+    if (status == HealthStatus.PENDING) {
+      return TagPlan.State.PENDING;
+    }
+    boolean fails = status == HealthStatus.CRITICAL;
+    boolean isOut = isOut(one, report);
+    boolean isFlapping = one.checks.holdsBack(isOut, fails, report.now());
+    if (!fails && !isOut && !isFlapping) {
+      return TagPlan.State.WORKS;
+    } else if (isShadowed.test(one)) {
+      return TagPlan.State.PENDING; // It may not take the instance of somebody else out of use.
+    }
+    return isOut || isFlapping ? TagPlan.State.OUT : TagPlan.State.FAILED;
+  }
+
+  /**
+   * Returns whether a service is out of use, whatever its own checks say: it is drained, has not
+   * worked since its drain, or a check of the node fails.
+   */
+  private boolean isOut(Registration one, StateReport report) {
+    return drains.of(one).isPresent()
+        || one.checks.isAwaited()
+        || report.nodeFailure(one.owner()).isPresent();
+  }
+
+  /**
+   * Returns whether a service is a standby: it is active/standby, and only its own check keeps it
+   * out of rotation. A check that cannot run says nothing about the role.
+   */
+  boolean isStandby(Registration one, StateReport report) {
+    return one.service.isActiveStandby()
+        && one.checks.worst() == HealthStatus.CRITICAL
+        && one.checks.states().stream().allMatch(check -> check.problem().isEmpty())
+        && drains.of(one).isEmpty()
+        && report.nodeFailure(one.owner()).isEmpty();
+  }
+
+  /**
+   * Returns the places that are excluded from fail-open while they are down. Of several IDs at one
+   * port, the one that failed last decides. Workers without a port must all be excluded.
+   */
+  private Set<String> excluded(Map<Registration, TagPlan.State> states) {
+    Set<Registration> guests = registrations.guests();
+    Set<String> places = new HashSet<>();
+    SharedAddress.byPlace(states, guests, drains::isInMaintenance)
+        .forEach(
+            (place, address) -> {
+              Registration last = address.representative();
+              List<Registration> deciding =
+                  (last.service.port() == 0 ? address.all() : List.of(last))
+                      .stream()
+                          .filter(one -> states.get(one) != TagPlan.State.PENDING)
+                          .filter(one -> !guests.contains(one))
+                          .toList();
+              if (!deciding.isEmpty() && deciding.stream().allMatch(failOpen::isExcluded)) {
+                places.add(place);
+              }
+            });
+    return places;
+  }
+
+  /**
+   * Gives checks without a result the state that the tags announce, so that a restart of this
+   * process, or a new registration of the same service, changes no tag.
+   */
+  void adopt(Registration one) {
+    adopt(one, SavedStates.NONE);
+  }
+
+  /** The same for the node and all its services, at the start of this process. */
+  void adoptAll(SavedStates last) {
+    registrations
+        .nodes()
+        .forEach(node -> registrations.checks.restore(node, last, /* isAnnounced= */ true));
+    registrations.all().forEach(one -> adopt(one, last));
+  }
+
+  private void adopt(Registration one, SavedStates last) {
+    ServiceRegistration found =
+        one.service.isNode() || one.isUnresolved() ? null : tags.find(one).orElse(null);
+    boolean hasFailed =
+        found != null && found.down() && drains.of(found).isEmpty() && drains.of(one).isEmpty();
+    if (!hasFailed || last.hasFailure(one.id())) { // Else the file may be old, as on a full disk.
+      registrations.checks.restore(one, last, /* isAnnounced= */ found != null);
+    }
+    if (found != null && registrations.sharesAddress(one)) {
+      // The state of a shared address does not say which of its IDs is healthy.
+      one.earlierState = hasFailed ? TagPlan.State.FAILED : TagPlan.State.WORKS;
+    } else if (found != null) {
+      registrations.checks.adopt(
+          one,
+          hasFailed
+              ? CheckResult.of(HealthStatus.CRITICAL, "failed before the start of serf-handler")
+              : CheckResult.of(HealthStatus.PASSING, ""));
+    }
+  }
+
+  /**
+   * Lets the tags name services that the publisher has seen, if they do not yet. Other nodes would
+   * otherwise take a new replica for a primary until its metadata arrive.
+   *
+   * @param delays the nanoseconds that the metadata need to the other nodes, by ID
+   * @return whether there are any
+   */
+  boolean announceAfter(Map<String, Long> delays) {
+    long now = nanoTime.getAsLong();
+    boolean isWaiting = false;
+    for (Registration one : registrations.all()) {
+      Long delay = delays.get(one.id());
+      if (delay != null && !tags.have(one)) {
+        Long before = one.announcedFrom;
+        one.announcedFrom = before == null ? now + delay : Math.min(before, now + delay);
+        isWaiting = true;
+      }
+    }
+    return isWaiting;
+  }
+
+  /** Returns how long a new service still waits for its metadata; a second at most. */
+  private long announcedIn(Registration service) {
+    if (!hasPublisher.getAsBoolean() || tags.have(service)) {
+      return 0;
+    }
+    long now = nanoTime.getAsLong();
+    Long from = service.announcedFrom;
+    service.announcedFrom = from == null ? (Long) (now + MAX_METADATA_NANOS) : from;
+    return Math.max(0, service.announcedFrom - now);
+  }
+
+  /** Returns the services that work, and that the tags of this node have lost. */
+  List<ServiceRegistration> missingIn(ServiceTags present) {
+    if (tags.own().areIn(present)) {
+      return List.of();
+    }
+    StateReport report = report();
+    List<String> found = present.entries(ServiceTags.SVC);
+    return registrations.counted().stream()
+        .filter(one -> tags.own().services().contains(one.place()) && !found.contains(one.place()))
+        .filter(one -> one.checks.worst() != HealthStatus.CRITICAL && !one.checks.isDelayed())
+        .filter(one -> !isOut(one, report))
+        .map(Registration::inCatalog)
+        .toList();
+  }
+
+  /** Returns the words for the present states. */
+  StateReport report() {
+    return new StateReport(
+        registrations, registrations.nodes(), drains, tags, plan.missing(), nanoTime.getAsLong());
+  }
+
+  /** Returns why a service cannot be announced, and how to fix it; empty if all can be. */
+  String problem() {
+    return plan.problem();
+  }
+
+  /** Something has changed, so that the last record may be wrong. */
+  void changed() {
+    recordedAt = null;
+  }
+
+  /** The services of the settings were replaced. */
+  void newSettings() {
+    hasNewSettings = true;
+  }
+
+  /**
+   * Brings the record of this node up to date, which others get at once. The thread that sets the
+   * tags may wait for Serf meanwhile.
+   *
+   * @param exchange null where only the tags tell
+   */
+  void record(@Nullable RecordExchange exchange) {
+    boolean isPlanned = !plan.tags().all().isEmpty(); // Before, the services of others are unknown.
+    long now = nanoTime.getAsLong();
+    boolean isCurrent = recordedAt != null && now - recordedAt < RECORD_NANOS;
+    if (exchange == null || !exchange.exists() || !isPlanned || isCurrent) {
+      return;
+    }
+    recordedAt = now;
+    StateReport report = report();
+    String hash = exchange.update(recorded(report, plan, states(report), exchange));
+    hasNews |= !hash.equals(told);
+    told = hash;
+  }
+
+  /** Returns whether others were told anything new since the last call. */
+  boolean hasNews(@Nullable RecordExchange exchange) {
+    record(exchange); // The time may have changed something.
+    boolean had = hasNews;
+    hasNews = false;
+    return had;
+  }
+
+  /** Returns the tags that the node should have; the record has all services by then. */
+  TagPlan plan(ServiceTags present, @Nullable RecordExchange exchange) {
+    StateReport report = report();
+    Map<Registration, TagPlan.State> states = states(report);
+    List<TagPlan.Candidate> services = new ArrayList<>();
+    Map<String, SharedAddress> addresses = addresses(states);
+    states.forEach(
+        (one, own) -> {
+          SharedAddress address = addresses.get(one.place());
+          TagPlan.State state =
+              address != null && address.isShared() && address.all().contains(one)
+                  ? address.state()
+                  : own;
+          services.add(
+              new TagPlan.Candidate(
+                  one.resolved(),
+                  announcedIn(one) > 0 ? TagPlan.State.PENDING : state,
+                  !one.isWithoutToken()));
+        });
+    Set<String> out = new HashSet<>(drains.now().of(Owner.OPERATOR).entries());
+    if (report.nodeFailure(Owner.OPERATOR).isPresent()) {
+      out.add(LocalServices.ALL);
+    }
+    Set<String> starting = new HashSet<>(tags.own().starting());
+    starting.addAll(excluded(states));
+    ManagedTags own = tags.own().withStarting(starting);
+    TagPlan next = null;
+    if (exchange != null) {
+      TagPlan planned =
+          TagPlan.of(
+              present.with(Node.RECORD, NodeRecords.ANY_HASH),
+              own,
+              services,
+              out,
+              /* hasRecord= */ true,
+              hasNewSettings,
+              exchange.olderNodesIn() == 0 ? 0 : SPARE_TAG_BYTES);
+      String hash =
+          Node.encodedSize(planned.tags().all()) > Node.MAX_TAG_BYTES
+              ? exchange.end()
+              : exchange.update(recorded(report, planned, states, exchange));
+      next = hash.isEmpty() ? null : planned.withRecord(hash);
+    }
+    if (next == null) {
+      ServiceTags found = exchange == null ? present : present.with(Node.RECORD, "");
+      next =
+          TagPlan.of(
+              found, own, services, out, /* hasRecord= */ false, hasNewSettings, /* spare= */ 0);
+    }
+    if (!next.problem().isEmpty() && !next.problem().equals(plan.problem())) {
+      LOG.log(Level.WARNING, next.problem());
+    }
+    plan = next;
+    hasNewSettings &= !next.tags().equals(present); // Nothing had to leave.
+    return next;
+  }
+
+  /** Returns the tags that are set now, and remembers first what will be added. */
+  ServiceTags next(ServiceTags present, @Nullable RecordExchange exchange) {
+    TagPlan next = plan(present, exchange);
+    hasNewSettings = false;
+    tags.set(next);
+    return next.tags();
+  }
+
+  /** Returns the nanoseconds until {@link #plan} may return something else without a change. */
+  long planIn() {
+    long now = nanoTime.getAsLong();
+    long next = WorkerThread.NEVER;
+    for (Registration one : registrations.counted()) {
+      long wait = announcedIn(one);
+      next = Math.min(next, Math.min(one.checks.returnIn(now), wait > 0 ? wait : next));
+    }
+    return next;
+  }
+
+  /**
+   * Returns all services of this node for its record: those that the tags name, and the others.
+   *
+   * @param named the last plan of the tags, which Serf may not have yet
+   * @param states of the registered services; pending ones are not told before they have a result
+   * @param exchange knows the record before
+   */
+  private SortedMap<String, RecordedService> recorded(
+      StateReport report,
+      TagPlan named,
+      Map<Registration, TagPlan.State> states,
+      RecordExchange exchange) {
+    Map<String, ServiceRegistration> inTags = new HashMap<>();
+    List<ServiceRegistration> announced = named.tags().node().services();
+    for (ServiceRegistration one : announced) {
+      ManagedTags.entries(one).forEach(entry -> inTags.putIfAbsent(entry, one));
+    }
+    Map<String, List<Registration>> registered =
+        new LinkedHashMap<>(); // Several can be at a place.
+    Set<Registration> guests = registrations.guests();
+    InetAddress address = exchange.address();
+    Predicate<Registration> isShadowed = tags.shadowed();
+    states.forEach(
+        (service, state) -> {
+          if (guests.contains(service) && service.service.port() > 0) {
+            return;
+          }
+          ServiceRegistration found = inTags.get(service.place());
+          boolean hasProduct = !service.resolved().product().isEmpty();
+          if (found != null || (hasProduct && state != TagPlan.State.PENDING)) {
+            registered
+                .computeIfAbsent(
+                    found == null ? service.place() : found.toString(), place -> new ArrayList<>())
+                .add(service);
+          }
+        });
+    SortedMap<String, RecordedService> services = new TreeMap<>();
+    Set<String> own = tags.ownOrWithdrawn();
+    own.addAll(named.own().services());
+    for (ServiceRegistration one : announced) {
+      boolean isRemoved = ManagedTags.entries(one).stream().anyMatch(own::contains);
+      if (!registered.containsKey(one.toString()) && !isRemoved) {
+        services.put(one.toString(), recorded(report, one));
+      }
+    }
+    Set<String> excluded = excluded(states);
+    registered.forEach(
+        (place, all) -> {
+          SharedAddress shared = SharedAddress.of(all, states, drains::isInMaintenance);
+          Registration worst = shared.representative();
+          ServiceRegistration found = inTags.get(worst.place());
+          boolean isPending = shared.state() == TagPlan.State.PENDING;
+          boolean isNew = worst.checks.isUnreported() || (isPending && worst.followsEnded);
+          boolean isDown =
+              isPending ? isNew || (found != null && found.down()) : shared.state().isDown();
+          InstanceMetadata metadata =
+              shared.described().stream()
+                  .filter(one -> !guests.contains(one) && registrations.mayDescribe(one))
+                  .map(one -> one.metadata(address))
+                  .reduce(Announcer::both)
+                  .orElse(InstanceMetadata.NONE);
+          boolean hasNotWorked =
+              found == null || found.starting() || named.own().starting().contains(worst.place());
+          boolean isDrainedAndHealthy =
+              drains.of(worst).isPresent()
+                  && worst.checks.worst().compareTo(HealthStatus.WARNING) <= 0;
+          boolean isStarting =
+              (exchange.isStarting(place) && hasNotWorked && !isDrainedAndHealthy)
+                  || isNew
+                  || excluded.contains(worst.place());
+          List<Registration> listed =
+              all.stream().filter(one -> !guests.contains(one) && !isShadowed.test(one)).toList();
+          boolean isInMaintenance =
+              isDown
+                  && (listed.contains(worst)
+                      ? drains.isInMaintenance(worst)
+                      : drains.isInMaintenance(worst.inCatalog(), Owner.OPERATOR));
+          Listing listing = new Listing(entries(report, listed, states), isInMaintenance);
+          CheckProfile profile =
+              CheckProfiles.of(
+                  listed.stream().map(one -> one.service).toList(),
+                  isDown && listed.contains(worst) && isStandby(worst, report));
+          RecordedService service =
+              recorded(
+                  report.state(worst),
+                  isDown,
+                  isStarting,
+                  found != null,
+                  metadata.with(listing).with(profile));
+          services.put(
+              place, worst.isWithoutToken() ? service.of("user " + worst.owner().user()) : service);
+        });
+    return services;
+  }
+
+  /** Returns the entries of Consul's catalog for the registrations at one address. */
+  private List<Listing.Entry> entries(
+      StateReport report, List<Registration> listed, Map<Registration, TagPlan.State> states) {
+    if (listed.stream().allMatch(one -> one.service.hasDerivedId())) {
+      return List.of();
+    } else if (listed.size() == 1) {
+      return List.of(entry(report, listed.get(0), /* hasLabels= */ false));
+    }
+    return listed.stream()
+        .map(
+            one ->
+                withState(
+                    entry(report, one, /* hasLabels= */ true),
+                    states.get(one) == TagPlan.State.WORKS,
+                    report.state(one)))
+        .toList();
+  }
+
+  /**
+   * Returns an entry that has a critical check exactly if it is out of rotation. Other nodes have
+   * no other way to tell apart the IDs of an instance. The checks alone can disagree: one may have
+   * no result yet, or all may pass while a flapping service is held back.
+   */
+  private static Listing.Entry withState(
+      Listing.Entry entry, boolean isInRotation, ServiceState state) {
+    if (isInRotation != entry.checks().stream().anyMatch(Listing.Check::isCritical)) {
+      return entry;
+    }
+    String reason = SafeText.shorten(StateReport.downReason(state), Listing.MAX_NOTE);
+    List<Listing.Check> checks = new ArrayList<>(entry.checks());
+    checks.replaceAll(
+        check ->
+            isInRotation
+                ? check.isCritical() ? check.with(Listing.Check.PASSING, "") : check
+                : check.isOfNode() ? check : check.with(Listing.Check.CRITICAL, reason));
+    return new Listing.Entry(
+        entry.id(), entry.name(), entry.hasAddress(), checks, entry.unused(), entry.labels());
+  }
+
+  /** Returns one that only the tags name. */
+  private RecordedService recorded(StateReport report, ServiceRegistration service) {
+    boolean isDrained = drains.of(service).isPresent();
+    State state =
+        isDrained
+            ? State.DRAINED
+            : !service.down() ? State.WORKS : service.starting() ? State.STARTING : State.FAILS;
+    Listing listing = new Listing(List.of(), drains.isInMaintenance(service, Owner.OPERATOR));
+    return new RecordedService(
+        state,
+        true,
+        state.isDown() ? report.downReason(service) : "",
+        0,
+        InstanceMetadata.NONE.with(listing));
+  }
+
+  /**
+   * Returns a service with all checks that count for it, as the catalog of other nodes lists it.
+   */
+  private Listing.Entry entry(StateReport report, Registration one, boolean hasLabels) {
+    List<Listing.Check> checks = new ArrayList<>();
+    drains.nodeCheck(/* withApplications= */ one.isOpen()).ifPresent(checks::add);
+    for (Registration node : report.nodes()) {
+      if (node.owner().mayChange(one.owner())) {
+        node.checks.states().forEach(check -> checks.add(listed(check)));
+      }
+    }
+    drains.check(one).ifPresent(checks::add);
+    one.checks.states().forEach(check -> checks.add(listed(check)));
+    ServiceDetails details = one.service.details();
+    boolean mayDescribe = registrations.mayDescribe(one);
+    return new Listing.Entry(
+        one.id(),
+        details.name(),
+        Addresses.parse(details.address()) != null,
+        checks,
+        mayDescribe ? details.unused() : JsonObject.EMPTY,
+        mayDescribe && hasLabels
+            ? new ServiceMetadata(one.service.tags(), one.service.meta())
+            : ServiceMetadata.NONE);
+  }
+
+  private static Listing.Check listed(CheckState check) {
+    return check.listed(
+        SafeText.shorten(check.check().options().notes(), Listing.MAX_NOTE),
+        check.status() == HealthStatus.PASSING
+            ? ""
+            : SafeText.shorten(check.output(), Listing.MAX_NOTE));
+  }
+
+  private static RecordedService recorded(
+      ServiceState known,
+      boolean isDown,
+      boolean isStarting,
+      boolean isInTags,
+      InstanceMetadata metadata) {
+    boolean warns = !isDown && known.status() == HealthStatus.WARNING;
+    String reason = isDown ? StateReport.downReason(known) : warns ? known.reason() : "";
+    return new RecordedService(
+        warns
+            ? State.WARNS
+            : !isDown
+                ? State.WORKS
+                : isStarting ? State.STARTING : known.drained() ? State.DRAINED : State.FAILS,
+        isInTags,
+        SafeText.shorten(reason, RecordedService.MAX_REASON),
+        reason.isEmpty() ? 0 : known.since().getEpochSecond(),
+        metadata);
+  }
+
+  /** Returns the combined metadata of two services that share an address. */
+  public static InstanceMetadata both(InstanceMetadata one, InstanceMetadata other) {
+    List<String> tags = new ArrayList<>(one.labels().tags());
+    tags.addAll(other.labels().tags());
+    Map<String, String> meta = new HashMap<>(one.labels().meta());
+    meta.putAll(other.labels().meta());
+    ServiceMetadata labels = new ServiceMetadata(tags, meta);
+    return new InstanceMetadata(
+        labels.isTooLong() ? other.labels() : labels,
+        other.taggedAddresses(),
+        other.weights(),
+        one.isWarning() || other.isWarning());
+  }
+}

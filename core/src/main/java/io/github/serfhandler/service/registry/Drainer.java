@@ -1,0 +1,277 @@
+package io.github.serfhandler.service.registry;
+
+import io.github.serfhandler.catalog.Listing;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.NotAllowedException;
+import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.service.registry.DrainRequest.Outcome;
+import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.util.Names;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Takes {@link LocalServices} out of use by hand and brings them back, for the commands and for the
+ * maintenance mode of the HTTP API. It decides who may do so; {@link Drains} keeps the result.
+ * Thread-safe.
+ */
+public final class Drainer {
+  private static final int MAX_LISTED = 10;
+
+  /** The lock of all others. */
+  private final LocalServices services;
+
+  private final Registrations registrations;
+  private final Drains drains;
+  private final AnnouncedTags tags;
+  private final Announcer announcer;
+
+  Drainer(
+      LocalServices services,
+      Registrations registrations,
+      Drains drains,
+      AnnouncedTags tags,
+      Announcer announcer) {
+    this.services = services;
+    this.registrations = registrations;
+    this.drains = drains;
+    this.tags = tags;
+    this.announcer = announcer;
+  }
+
+  /**
+   * Carries out the order of a command.
+   *
+   * @throws IllegalArgumentException if the node does not have the service
+   */
+  public Outcome apply(DrainRequest order) {
+    synchronized (services) {
+      boolean unused = drains.refresh(); // Another command may have changed the file a moment ago.
+      drains.expectRestarts();
+      services.changed();
+      String typed = order.typed();
+      boolean inUse = order.inUse();
+      String service = typed == null ? LocalServices.ALL : find(typed, order.mustExist());
+      boolean isAll = service.equals(LocalServices.ALL);
+      if (inUse && !isAll && isNodeDrained()) {
+        return new Outcome(service, /* isNodeDrained= */ true, List.of(), List.of(), "");
+      }
+      Set<String> before = drained();
+      String unsaved = "";
+      try {
+        if (!inUse) {
+          drain(service, order.reason());
+        } else if (isAll) {
+          undrainAll();
+        } else {
+          undrain(service);
+        }
+      } catch (StoreException e) { // A node with a full disk must be able to go out of use.
+        unsaved = String.valueOf(e.getMessage());
+      }
+      Set<String> after = drained();
+      Set<String> changed = inUse ? before : after;
+      changed.removeAll(inUse ? after : before);
+      List<String> byHand = inUse ? announcer.report().downByHand() : List.of();
+      return new Outcome(
+          service,
+          /* isNodeDrained= */ false,
+          List.copyOf(changed),
+          byHand.stream().filter(one -> isAll || ServiceTags.isMeant(one, service)).toList(),
+          unsaved);
+    }
+  }
+
+  /** Returns the service with its product, and with its legal name if it has registered another. */
+  private String find(String name, boolean mustExist) {
+    Set<String> known = new TreeSet<>();
+    services.services().forEach(state -> known.add(state.service().toString()));
+    String legal = registrations.full(NameRules.withLegalService(name));
+    String service =
+        known.stream().anyMatch(one -> ServiceTags.withoutPort(one).equals(legal))
+            ? legal
+            : registrations.full(name);
+    tags.services().forEach(one -> known.add(one.toString()));
+    if (mustExist && known.stream().noneMatch(one -> ServiceTags.isMeant(one, service))) {
+      throw new IllegalArgumentException(
+          "this node has no service %s; it has %s"
+              .formatted(
+                  SafeText.quote(service),
+                  known.isEmpty() ? "none" : Names.of(known, ", ", MAX_LISTED)));
+    }
+    return service;
+  }
+
+  private Set<String> drained() {
+    Set<String> drained = new TreeSet<>(services.drainedWithoutChecks().keySet());
+    for (ServiceState state : services.services()) {
+      if (state.drained()) {
+        drained.add(state.service().toString());
+      }
+    }
+    return drained;
+  }
+
+  /**
+   * Takes a service out of use, until {@link #undrain}; also after a restart of the node.
+   *
+   * @param service {@code shop/web:8080}, {@code shop/web} for all its ports, {@code web} of the
+   *     node's first product, or {@link LocalServices#ALL}
+   */
+  public void drain(String service) {
+    drain(service, "");
+  }
+
+  /** The same with a reason for people; an empty one if there is none. */
+  public void drain(String service, String reason) {
+    drain(service, reason, Owner.OPERATOR);
+  }
+
+  /**
+   * The same for a client.
+   *
+   * @throws NotAllowedException if he may not change all of it
+   */
+  public void drain(String service, String reason, Owner by) {
+    synchronized (services) {
+      requireMayChange(service, by);
+      drains.add(List.of(service), reason, announcer.report().known(), by);
+    }
+  }
+
+  /**
+   * Starts or ends Consul's maintenance mode for a service ID. Other IDs with the same name and
+   * port stay in rotation.
+   *
+   * @throws IllegalArgumentException if the ID is unknown
+   * @throws NotAllowedException if the sender may not change the service
+   */
+  public void maintain(String id, boolean isEnabled, String reason, Owner by) {
+    synchronized (services) {
+      Registration found = registrations.find(id);
+      if (found == null) {
+        throw new IllegalArgumentException("unknown service " + SafeText.quote(id));
+      }
+      if (isEnabled) {
+        requireMayChange(found.place(), by);
+        String entry = registrations.sharesAddress(found) ? Drains.entryOf(found) : found.place();
+        drains.add(List.of(entry), reason, announcer.report().known(), by);
+      } else {
+        requireMayChange(found.name(), by); // It also ends drains of all ports.
+        drains.remove(found, by);
+      }
+    }
+  }
+
+  /**
+   * Drains each registered service for a client without a token, or brings them back: a drain of
+   * the node would count for services that others add later.
+   *
+   * @throws NotAllowedException if he may not change all of them
+   */
+  public void drainEach(boolean isDrained, String reason, Owner by) {
+    synchronized (services) {
+      requireMayChange(LocalServices.ALL, by);
+      List<String> entries = new ArrayList<>();
+      registrations.counted().forEach(one -> entries.add(one.place()));
+      if (by.equals(Owner.ANYBODY)) {
+        entries.add(LocalServices.APPLICATIONS);
+      }
+      if (isDrained) {
+        drains.add(entries, reason, announcer.report().known(), by);
+      } else {
+        drains.remove(entries, by);
+      }
+    }
+  }
+
+  /**
+   * Ends a {@link #drain} of the same service. {@link LocalServices#ALL} leaves the services
+   * drained that were drained one by one, and the other way round.
+   */
+  public void undrain(String service) {
+    undrain(service, Owner.OPERATOR);
+  }
+
+  /**
+   * The same for a client.
+   *
+   * @throws NotAllowedException if he may not change all of it, or somebody else has drained it
+   */
+  public void undrain(String service, Owner by) {
+    synchronized (services) {
+      requireMayChange(ServiceTags.withoutPort(service), by); // It also ends drains of all ports.
+      drains.remove(List.of(service), by);
+    }
+  }
+
+  /** Brings all services back, however they were drained. */
+  public void undrainAll() {
+    synchronized (services) {
+      drains.change(present -> DrainedServices.NONE);
+    }
+  }
+
+  /**
+   * Returns whether somebody may change all services that an entry is about.
+   *
+   * @param entry as in the tag {@code svc}
+   */
+  public boolean mayChange(String entry, Owner by) {
+    synchronized (services) {
+      return by.isTrusted() || tags.mayChange(entry, by);
+    }
+  }
+
+  private void requireMayChange(String entry, Owner by) {
+    if (!entry.equals(LocalServices.APPLICATIONS) && !mayChange(entry, by)) {
+      throw new NotAllowedException(
+          "without api.token, requests cannot drain %s or bring it back, since not all of it has registered over the API as this user; set api.token, and send it in the header X-Consul-Token, or run serf-handler drain or undrain"
+              .formatted(entry));
+    }
+  }
+
+  /**
+   * Returns whether {@link LocalServices#ALL} is drained, so that no service can be brought back
+   * alone.
+   */
+  public boolean isNodeDrained() {
+    synchronized (services) {
+      return drains.now().entries().contains(LocalServices.ALL);
+    }
+  }
+
+  /** Returns when a command has last drained a service or brought it back. */
+  public long drainedAt() {
+    synchronized (services) {
+      return drains.commandedAt();
+    }
+  }
+
+  /** Returns the check that stands for a drain of a service, and not of its whole node. */
+  public Optional<Listing.Check> maintenance(LocalService service) {
+    synchronized (services) {
+      Registration found = registrations.find(service.id());
+      if (found == null || isNodeDrained()) {
+        return Optional.ofNullable(found).flatMap(drains::check);
+      }
+      return drains // Also that of all applications, as in earlier versions.
+          .of(found)
+          .map(
+              drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.toString()));
+    }
+  }
+
+  /** Returns the check that stands for a drain of the node, or of all its applications. */
+  public Optional<Listing.Check> nodeMaintenance() {
+    synchronized (services) {
+      return drains.nodeCheck(/* withApplications= */ true);
+    }
+  }
+}

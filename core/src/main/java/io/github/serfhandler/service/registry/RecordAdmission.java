@@ -1,0 +1,128 @@
+package io.github.serfhandler.service.registry;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.service.check.ServiceChecks;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.service.registry.RegistrationFile.Entry;
+import io.github.serfhandler.service.replication.RecordLimits;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Decides whether a registration or new settings fit into the record of this node, together with
+ * the services from all other sources. It changes nothing. Used under the lock of {@link
+ * LocalServices}.
+ */
+final class RecordAdmission {
+  private final Registrations registrations;
+  private final AnnouncedTags tags;
+
+  RecordAdmission(Registrations registrations, AnnouncedTags tags) {
+    this.registrations = registrations;
+    this.tags = tags;
+  }
+
+  /**
+   * Returns the registrations that must be removed so that a new one fits; usually none. They are
+   * the newest ones of the local user who uses the most space, so that no user can fill the record.
+   *
+   * @throws IllegalArgumentException if the service does not fit even then
+   */
+  List<Registration> admit(LocalService service, Owner by) {
+    List<String> inTags = tags.placesOfAgent();
+    RecordUsage before = RecordUsage.of(registrations.checked(), inTags);
+    List<Registration> others = new ArrayList<>(registrations.checked());
+    others.removeAll(registrations.replacedBy(service, by));
+    Registration added = candidate(service, by);
+    List<Registration> leaving = new ArrayList<>();
+    RecordUsage asked = usage(others, added, inTags);
+    RecordUsage next = asked;
+    while (next.excess(before).isPresent()) {
+      Optional<Registration> newest =
+          Registrations.newestOfMost(others, by, RecordAdmission::bytes, bytes(List.of(added)));
+      if (newest.isEmpty() || !next.isTooLarge(before)) {
+        String name = service.isNode() ? "a check of the node" : SafeText.quote(service.id());
+        throw new IllegalArgumentException(
+            "cannot register %s: %s".formatted(name, asked.excess(before).orElseThrow()));
+      }
+      others.remove(newest.get());
+      leaving.add(newest.get());
+      next = usage(others, added, inTags);
+    }
+    return leaving;
+  }
+
+  /** Returns why the services of new settings do not fit; empty if they do. */
+  Optional<String> excess(List<LocalService> configured) {
+    Set<String> ids = configured.stream().map(LocalService::id).collect(Collectors.toSet());
+    List<Registration> next = new ArrayList<>(registrations.checked());
+    next.removeIf(one -> one.service.configured() || ids.contains(one.id()));
+    long registered = next.stream().filter(one -> !one.isNode).count();
+    configured.forEach(service -> next.add(candidate(service, Owner.OPERATOR)));
+    List<String> inTags = tags.placesOfAgent();
+    String sources =
+        registered == 0
+            ? ""
+            : "with the %d services that are registered through the API, ".formatted(registered);
+    return RecordUsage.of(next, inTags)
+        .excess(RecordUsage.of(registrations.checked(), inTags))
+        .map(excess -> sources + excess);
+  }
+
+  /**
+   * Returns the problems of a record that is not complete. That can happen in spite of this class:
+   * a start accepts any settings, and reasons and maintenance need space too.
+   */
+  static List<Problem> problems(RecordLimits.Omitted omitted) {
+    List<Problem> found = new ArrayList<>();
+    if (omitted.instances() > 0) {
+      found.add(
+          Problem.critical(Kind.SERVICE, "some services of this node are not announced")
+              .because(
+                  "it has %d service instances, but the limit is %d"
+                      .formatted(
+                          RecordLimits.MAX_INSTANCES + omitted.instances(),
+                          RecordLimits.MAX_INSTANCES))
+              .fix("remove some, or move them to another node"));
+    }
+    if (omitted.reasons()) {
+      Problem problem =
+          omitted.metadata()
+              ? Problem.critical(
+                  Kind.SERVICE,
+                  "some services of this node are announced without tags and metadata")
+              : Problem.warning(
+                  Kind.SERVICE, "other nodes do not see why the checks of this node fail");
+      found.add(
+          problem
+              .because("its services need more than " + RecordLimits.MAX_BYTES + " bytes")
+              .fix("shorten their tags and metadata, or remove some services"));
+    }
+    return found;
+  }
+
+  private static RecordUsage usage(
+      List<Registration> others, Registration added, List<String> inTags) {
+    List<Registration> all = new ArrayList<>(others);
+    all.add(added);
+    return RecordUsage.of(all, inTags);
+  }
+
+  private static long bytes(List<Registration> all) {
+    return all.stream().mapToLong(one -> one.size().alone()).sum();
+  }
+
+  private Registration candidate(LocalService service, Owner owner) {
+    return new Registration(
+        new Entry(service, owner),
+        registrations.resolved(service),
+        new ServiceChecks(Instant.EPOCH, null, /* isDamped= */ false));
+  }
+}

@@ -1,0 +1,401 @@
+package io.github.serfhandler.service.registry;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.service.check.CheckResult;
+import io.github.serfhandler.service.check.CheckSpec;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.NotAllowedException;
+import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Incident;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What applications do to the {@link LocalServices} over the HTTP API: they add and remove services
+ * and checks, and report their states. Thread-safe.
+ *
+ * <p>It decides who may do what, and who gives way if there is no space. Invalid calls throw an
+ * {@link IllegalArgumentException} with one line for the user.
+ */
+public final class Registrar {
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+
+  /** The lock of all others. */
+  private final LocalServices services;
+
+  private final Registrations registrations;
+  private final Drains drains;
+  private final AnnouncedTags tags;
+  private final Announcer announcer;
+
+  Registrar(
+      LocalServices services,
+      Registrations registrations,
+      Drains drains,
+      AnnouncedTags tags,
+      Announcer announcer) {
+    this.services = services;
+    this.registrations = registrations;
+    this.drains = drains;
+    this.tags = tags;
+    this.announcer = announcer;
+  }
+
+  /**
+   * Adds a service of the API. It replaces the one with the same ID, and those that {@link
+   * Registrations} takes for an earlier start of the same application. Equal checks keep their
+   * states.
+   */
+  public void register(LocalService service) {
+    register(service, Owner.TRUSTED);
+  }
+
+  /**
+   * Adds a service of the API.
+   *
+   * @param by who does so. Without a token, every local user can: then its tags and metadata are
+   *     not signed, and its checks do not take out of use what others announce at the same place
+   * @throws NotAllowedException if it would replace one of another user
+   * @throws io.github.serfhandler.files.StoreException if it would be lost with this process; then
+   *     nothing has changed, unless only the states of its TTL checks could not be saved
+   */
+  public void register(LocalService service, Owner by) {
+    synchronized (services) {
+      registrations.requireMayRegister(service, by);
+      registrations.requireChangeable(service.id(), "change");
+      List<Registration> leaving = new RecordAdmission(registrations, tags).admit(service, by);
+      if (registrations.isFullFor(service, by)
+          && registrations.isExactlyFull()
+          && leaving.isEmpty()) {
+        makePlace(service, by);
+      }
+      registrations.requirePlace(service, by, leaving.size());
+      leaving.forEach(one -> giveWay(one.id(), service, "its owner uses the most space"));
+      makeSpace(service, by);
+      Optional<Registration> old = tags.announced(service.id());
+      boolean isUnverified = !by.isTrusted() && ownProducts().isEmpty();
+      String place = registrations.resolved(service).toString();
+      // The tags may still show the state of a deregistered service, or of another user's.
+      boolean isLeftOver =
+          tags.own().services().contains(place)
+              && (registrations.all().stream().noneMatch(one -> one.place().equals(place))
+                  || registrations.isTakeover(service, by));
+      List<Registration> replaced = registrations.replacedBy(service, by);
+      Registration added = registrations.register(service, by, isUnverified);
+      added.followsEnded = isLeftOver;
+      if (!isLeftOver) {
+        announcer.adopt(added);
+      }
+      if (tags.isShadowed(added) && !service.checks().isEmpty()) {
+        LOG.log(
+            Level.WARNING,
+            "the checks of %s do not count: it registered without a token, and the configuration of the Serf agent announces it already; remove it from the tag svc there, add it to services in the settings, or set api.token"
+                .formatted(added));
+      }
+      old.ifPresent(before -> drains.move(before.place(), added));
+      replaced.forEach(before -> drains.rename(before, added));
+      services.changed();
+      registrations.reports.save(added);
+    }
+  }
+
+  /** Returns a service with the checks that were registered separately for the same ID. */
+  public LocalService withSeparateChecks(LocalService service, Owner by) {
+    synchronized (services) {
+      Registration old = registrations.find(service.id());
+      List<CheckSpec> checks = new ArrayList<>(service.checks());
+      List<CheckSpec> inherited =
+          old != null && old.passesStateTo(by) ? old.service.checks() : List.of();
+      for (CheckSpec check : inherited) {
+        if (check.options().separate() && !service.hasCheck(check.id())) {
+          checks.add(check);
+        }
+      }
+      return service.with(checks);
+    }
+  }
+
+  /** Applications that crash may leave a registration each time, at another port. */
+  private void makePlace(LocalService added, Owner by) {
+    Optional<ServiceState> failed = announcer.report().longestFailed(by);
+    Optional<Registration> newest = registrations.newestOfMost(by);
+    String reason;
+    if (failed.isPresent()) {
+      reason =
+          "it has failed for the longest time: since "
+              + ServiceStatusFile.time(failed.get().since());
+    } else if (newest.isPresent()) {
+      reason = "nobody has registered more services";
+    } else {
+      return;
+    }
+    String id = failed.map(one -> one.service().id()).orElseGet(() -> newest.orElseThrow().id());
+    giveWay(id, added, reason);
+  }
+
+  /** No local user can fill the memory for registrations with long ones. */
+  private void makeSpace(LocalService added, Owner by) {
+    Optional<Registration> leaving = registrations.givingSpaceTo(added, by);
+    while (leaving.isPresent()) {
+      giveWay(leaving.get().id(), added, "nobody has registered more text");
+      leaving = registrations.givingSpaceTo(added, by);
+    }
+  }
+
+  private void giveWay(String id, LocalService added, String reason) {
+    LOG.log(
+        Level.WARNING,
+        Incident.loss(
+            "a service was deregistered to make room for another one",
+            "%s is deregistered, as there is no space for %s, and %s"
+                .formatted(registrations.find(id), added, reason)));
+    boolean unused = remove(id);
+  }
+
+  /**
+   * Returns the products to which this node belongs, whatever applications have registered without
+   * a token; empty while nobody knows, as no Serf agent has answered yet.
+   */
+  public Optional<Set<String>> ownProducts() {
+    synchronized (services) {
+      return tags.products();
+    }
+  }
+
+  /**
+   * Removes what was registered for other products before those of the node were known. Needs the
+   * lock.
+   */
+  void verify() {
+    Set<String> products = ownProducts().orElse(Set.of());
+    for (Registration one : registrations.all()) {
+      String product = one.service.product();
+      if (one.entry.isUnverified() && !product.isEmpty() && !products.contains(product)) {
+        LOG.log(
+            Level.WARNING,
+            Incident.loss(
+                "a service was deregistered because this node is not in its product",
+                "%s is removed: it registered without a token, and this node does not belong to %s; set api.token, or add the product to the tag products"
+                    .formatted(one, product)));
+        boolean unused = remove(one.id());
+      }
+    }
+    registrations.setVerified();
+  }
+
+  /**
+   * Forgets who has registered where applications cannot say it any more: they could not change
+   * their services.
+   *
+   * @param hasUsers whether there is a Unix socket
+   * @param hasToken whether the API has a token
+   */
+  public void forgetOwners(boolean hasUsers, boolean hasToken) {
+    synchronized (services) {
+      registrations.forgetOwners(hasUsers, hasToken);
+    }
+  }
+
+  /** Returns the host names that services have instead of an address, by ID. */
+  public Map<String, String> hostNames() {
+    synchronized (services) {
+      Map<String, String> names = new TreeMap<>();
+      for (Registration one : registrations.all()) {
+        String host = one.service.details().address();
+        if (!host.isEmpty() && Addresses.parse(host) == null) {
+          names.put(one.id(), host);
+        }
+      }
+      return names;
+    }
+  }
+
+  /** Returns who has registered a service; {@link Owner#ANYBODY} if the ID is unknown. */
+  public Owner ownerOf(String id) {
+    synchronized (services) {
+      Registration found = registrations.find(id);
+      return found == null ? Owner.ANYBODY : found.owner();
+    }
+  }
+
+  /**
+   * Takes the present address of a host name.
+   *
+   * @param address null if others reach the service at the address of the node
+   * @param isAllowed whether a service that was registered without a token may have its address
+   */
+  public void move(
+      String id, String host, @Nullable InetAddress address, Predicate<LocalService> isAllowed) {
+    synchronized (services) {
+      Registration old = registrations.find(id);
+      if (old == null
+          || !old.service.details().address().equals(host)
+          || (!old.isUnresolved() && Objects.equals(old.service.addr(), address))) {
+        return;
+      }
+      LocalService service = old.service.at(address);
+      if (old.isWithoutToken() && !isAllowed.test(service)) {
+        return;
+      }
+      Registration moved = registrations.move(old, service);
+      LOG.log(
+          Level.INFO,
+          old.isUnresolved()
+              ? "%s has the address of its host name now".formatted(moved)
+              : "%s moves to %s, as its host name does".formatted(old, moved));
+      drains.move(old.place(), moved);
+      services.changed();
+    }
+  }
+
+  /** The same as {@link #deregister(String, Owner)} for who may change everything. */
+  public boolean deregister(String id) {
+    return deregister(id, Owner.TRUSTED);
+  }
+
+  /**
+   * Removes a service of the API with its checks, and ends a drain of exactly this port: otherwise
+   * the restarted application would stay out of use. Returns false if the service is unknown.
+   *
+   * @throws NotAllowedException if another user has registered it
+   * @throws io.github.serfhandler.files.StoreException if it is removed, but a restart of this
+   *     process would bring it back, as nothing can be written now
+   */
+  public boolean deregister(String id, Owner by) {
+    synchronized (services) {
+      Registration found = registrations.find(id);
+      if (found != null) {
+        Registrations.requireMayChange(found, id, by);
+      }
+      boolean isKnown = remove(id);
+      registrations.requireSaved();
+      return isKnown;
+    }
+  }
+
+  /** The same if nobody waits for the result: what cannot be saved is saved later. */
+  boolean remove(String id) {
+    synchronized (services) {
+      boolean isAnnounced = tags.announced(id).isPresent();
+      Registration removed = registrations.remove(id);
+      if (removed == null) {
+        return false;
+      }
+      String place = removed.place();
+      drains.forget(removed);
+      boolean isLast =
+          registrations.at(place).stream().noneMatch(one -> one.owner().mayChange(removed.owner()));
+      if (removed.service.port() > 0 && isAnnounced && isLast) {
+        tags.forgetDown(place);
+        if (drains.now().entries().contains(place)) {
+          drains.change(now -> now.without(place::equals));
+        }
+      }
+      services.changed();
+      return true;
+    }
+  }
+
+  /**
+   * Adds a check to a service of the API, or replaces the one with the same ID.
+   *
+   * @param serviceId empty for a check of the node, which takes all services out of use if it fails
+   * @param by who does so; a check of the node takes only services out of use that he may change
+   * @throws NotAllowedException if another user has registered the service
+   */
+  public void addCheck(String serviceId, CheckSpec check, Owner by) {
+    synchronized (services) {
+      LocalService node = LocalService.node(List.of(), by);
+      Registration found = registrations.find(serviceId.isEmpty() ? node.id() : serviceId);
+      if (found == null && !serviceId.isEmpty()) {
+        throw new IllegalArgumentException("unknown service " + SafeText.quote(serviceId));
+      } else if (found != null) {
+        Registrations.requireMayChange(found, serviceId, by);
+      }
+      LocalService changed = found == null ? node : found.service;
+      List<CheckSpec> specs = new ArrayList<>(changed.checks());
+      specs.removeIf(spec -> spec.id().equals(check.id()));
+      specs.add(check.asSeparate());
+      register(changed.with(specs), found == null ? by : found.owner());
+    }
+  }
+
+  /**
+   * Removes a check of the API.
+   *
+   * @return false if it is unknown
+   * @throws NotAllowedException if it belongs to another user
+   */
+  public boolean removeCheck(String checkId, Owner by) {
+    synchronized (services) {
+      List<Registration> found = registrations.withCheck(checkId, by);
+      for (Registration one : found) {
+        List<CheckSpec> specs = new ArrayList<>(one.service.checks());
+        specs.removeIf(spec -> spec.id().equals(checkId));
+        if (one.service.isNode() && specs.isEmpty()) {
+          boolean unused = deregister(one.id());
+        } else {
+          register(one.service.with(specs), one.owner());
+        }
+      }
+      return !found.isEmpty();
+    }
+  }
+
+  /** From now on, {@link #report} is called for what services send. */
+  public void takeReports() {
+    synchronized (services) {
+      registrations.checks.takeReports();
+      services.changed();
+    }
+  }
+
+  /**
+   * Takes the report of a service about itself, for a ttl check. It counts at once.
+   *
+   * @param output any text; one line of 500 characters is kept
+   * @return false if the check is unknown
+   */
+  public boolean report(String checkId, HealthStatus status, String output) {
+    return report(checkId, status, output, Owner.TRUSTED);
+  }
+
+  /**
+   * The same from a client.
+   *
+   * @throws NotAllowedException if the check belongs to another user, or he reports for it
+   * @throws io.github.serfhandler.files.StoreException if the report applies, but cannot be saved
+   */
+  public boolean report(String checkId, HealthStatus status, String output, Owner by) {
+    synchronized (services) {
+      boolean isChanged = false;
+      List<Registration> owners = registrations.withCheck(checkId, by);
+      if (owners.isEmpty()) {
+        return false;
+      }
+      // Another service may have a check of another kind with this ID.
+      List<Registration> reporting =
+          owners.stream().filter(one -> one.service.takesReports(checkId)).toList();
+      for (Registration one : reporting.isEmpty() ? owners : reporting) {
+        isChanged |=
+            registrations.checks.report(one, checkId, CheckResult.reported(status, output), by);
+      }
+      if (isChanged) {
+        services.changed();
+      }
+      reporting.forEach(registrations.reports::save);
+      return true;
+    }
+  }
+}

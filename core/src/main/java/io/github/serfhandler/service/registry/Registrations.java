@@ -1,0 +1,643 @@
+package io.github.serfhandler.service.registry;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.files.FileAccess;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.NotAllowedException;
+import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.service.registry.RegistrationFile.Entry;
+import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.util.Incident;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The services of this node by their IDs, from the settings and from the HTTP API, whose ones are
+ * kept in a file, with the states of their checks. Not thread-safe.
+ *
+ * <p>Registrations with different IDs may share a name, port and address; see {@link
+ * SharedAddress}. Some applications choose a new ID at each start, so a new ID replaces an older
+ * one at the same address if both have the same tags and checks. Workers without a port are the
+ * same if they share a check ID. Two owners share an address only if exactly one has the tag {@code
+ * udp}.
+ *
+ * <p>A configured service hides a registration of the API at the same address, whose application
+ * can still register and report. The exception is a trusted registration that adds a tag to
+ * definitions with IDs of their own.
+ *
+ * <p>Two containers of a service may have a check with the same ID. Both are checked, and who names
+ * the ID means the newest one of each service: the older one may have crashed.
+ *
+ * <p>A service without a product belongs to the first one of the node, and stays there while the
+ * node has that product, also if another one becomes the first.
+ */
+final class Registrations {
+  /** The file with the services of the API, in {@link StateFile#FOLDER}. */
+  static final String FILE = "registrations.json";
+
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+  private static final int MAX_SERVICES = 1000;
+  private static final int NEARLY_FULL = 900;
+
+  /** More names than a node can have. */
+  private static final int MAX_HOMES = 1000;
+
+  /** The longest text, in characters; several copies of it fit into the memory of a small node. */
+  private static final int MAX_LENGTH = 4 * 1024 * 1024;
+
+  /** Registrations may contain secrets in URLs. */
+  private static final FileAccess PRIVATE = FileAccess.mode(0600);
+
+  /** Replaced as a whole when a service registers, after the file was written. */
+  private Map<String, Registration> services = new LinkedHashMap<>();
+
+  /** The states of the checks. */
+  final CheckScheduler checks;
+
+  /** The states of the TTL checks on disk. */
+  final SavedReports reports;
+
+  private List<String> products = List.of();
+  private boolean isSigning;
+
+  /** The products of services that were registered without one, by their names. */
+  private final Map<String, String> homes = new HashMap<>();
+
+  private @Nullable StateFile file;
+
+  /** Earlier versions would take the checks of the node for a service. */
+  private @Nullable StateFile nodeFile;
+
+  Registrations(Clock clock, LongSupplier nanoTime) {
+    this.checks = new CheckScheduler(this, clock, nanoTime);
+    this.reports = new SavedReports(this, clock, nanoTime);
+  }
+
+  /** Adds what an earlier process has kept in a directory, and keeps changes there from now on. */
+  void open(FileStore store, Path confDir) {
+    boolean isFirst = file == null;
+    StateFile ofServices = new StateFile(store, confDir, FILE, PRIVATE, LOG);
+    StateFile ofNode = new StateFile(store, confDir, "node-checks.json", PRIVATE, LOG);
+    file = ofServices;
+    nodeFile = ofNode;
+    if (isFirst) {
+      ofServices.read(JsonArray.EMPTY, JsonValue::asArray).forEach(this::restore);
+      ofNode.read(JsonArray.EMPTY, JsonValue::asArray).forEach(this::restore);
+    } else {
+      save(StateFile::write); // It has moved with this process; what it finds is older.
+    }
+    reports.open(store, confDir);
+  }
+
+  /** Writes again what could not be written. */
+  void retry() {
+    if (file != null && nodeFile != null) {
+      file.retry();
+      nodeFile.retry();
+    }
+    reports.retry();
+  }
+
+  private void save(BiConsumer<StateFile, String> writer) {
+    save(services, /* ofNode= */ false, writer);
+    save(services, /* ofNode= */ true, writer);
+  }
+
+  private void save(
+      Map<String, Registration> all, boolean ofNode, BiConsumer<StateFile, String> writer) {
+    StateFile written = ofNode ? nodeFile : file;
+    if (written != null) {
+      writer.accept(
+          written,
+          all.values().stream()
+              .filter(one -> !one.service.configured() && one.service.isNode() == ofNode)
+              .map(Registration::text)
+              .collect(Collectors.joining(",\n", "[\n", "\n]\n")));
+    }
+  }
+
+  /**
+   * Fails if the file does not have the present services, so that a restart would bring back what
+   * was removed.
+   *
+   * @throws StoreException if it cannot be written
+   */
+  void requireSaved() {
+    save(StateFile::keep);
+  }
+
+  /**
+   * Takes the products of the node; the first one is that of new services without a product.
+   *
+   * @param announced the services that the node has announced before, as in the tag {@code svc}
+   */
+  void setProducts(List<String> names, Set<String> announced) {
+    boolean isNew = !products.isEmpty() && !products.get(0).equals(names.get(0));
+    products = List.copyOf(names);
+    if (homes.size() >= MAX_HOMES) {
+      homes.keySet().retainAll(all().stream().map(one -> one.service.name()).toList());
+    }
+    for (Registration one : services.values()) {
+      if (one.service.product().isEmpty()) {
+        if (!products.contains(homes.getOrDefault(one.service.name(), ""))) {
+          homes.put(one.service.name(), home(one.service, announced));
+        }
+        one.resolve(resolved(one.service));
+      }
+    }
+    List<String> elsewhere =
+        all().stream()
+            .filter(one -> one.service.product().isEmpty())
+            .map(Registration::place)
+            .filter(place -> !place.startsWith(names.get(0) + "/"))
+            .toList();
+    if (isNew && !elsewhere.isEmpty()) {
+      LOG.log(
+          Level.WARNING,
+          "%s is the first product of this node now; %s registered before and stays where it is. New services without a product belong to %s: name the product of each service, or put the old one first"
+              .formatted(names.get(0), String.join(", ", elsewhere), names.get(0)));
+    }
+  }
+
+  private String home(LocalService service, Set<String> announced) {
+    return products.stream()
+        .filter(product -> announced.contains(service.in(product).toString()))
+        .findFirst()
+        .orElse(products.get(0));
+  }
+
+  /** See {@link LocalServices#signs}. */
+  void setSigning(boolean hasKey) {
+    isSigning = hasKey;
+  }
+
+  /** Returns whether other nodes may get the tags and metadata of a service. */
+  boolean mayDescribe(Registration service) {
+    return !isSigning || !service.isWithoutToken();
+  }
+
+  List<String> products() {
+    return products;
+  }
+
+  /** Returns a service with its product, if that is known. */
+  LocalService resolved(LocalService service) {
+    return service.product().isEmpty() && !products.isEmpty()
+        ? service.in(home(service.name()))
+        : service;
+  }
+
+  /** Returns the product of a service that was registered without one. */
+  private String home(String entry) {
+    String home = homes.getOrDefault(ServiceTags.withoutPort(entry), "");
+    return products.contains(home) ? home : products.get(0);
+  }
+
+  /** Returns an entry as in the tag {@code svc}, or of a drain, with its product if known. */
+  String full(String entry) {
+    boolean isFull =
+        entry.indexOf('/') >= 0 || entry.startsWith(LocalServices.ALL) || Drains.isOfId(entry);
+    return isFull || products.isEmpty() ? entry : home(entry) + "/" + entry;
+  }
+
+  /** Returns all that have checks: the services, and the node itself if it has some. */
+  List<Registration> checked() {
+    return List.copyOf(services.values());
+  }
+
+  /** Returns the entries with the checks of the node itself. */
+  List<Registration> nodes() {
+    return services.values().stream().filter(one -> one.isNode).toList();
+  }
+
+  /** Returns all services, in the order of their registration. */
+  List<Registration> all() {
+    return services.values().stream().filter(one -> !one.isNode).toList();
+  }
+
+  /** Returns the services that count: without those that the settings replace. */
+  List<Registration> counted() {
+    return counted(services.values());
+  }
+
+  /** Returns the services among some registrations that no configured service hides. */
+  static List<Registration> counted(Collection<Registration> all) {
+    Map<String, List<Registration>> configured =
+        all.stream()
+            .filter(one -> one.service.configured())
+            .collect(Collectors.groupingBy(Registration::place));
+    return all.stream()
+        .filter(
+            one -> !one.isNode && !isHidden(one, configured.getOrDefault(one.place(), List.of())))
+        .toList();
+  }
+
+  /** Returns whether the configured services at the address of a registration take precedence. */
+  private static boolean isHidden(Registration one, List<Registration> configured) {
+    if (configured.isEmpty() || one.service.configured() || one.isUnresolved()) {
+      return false;
+    }
+    return one.isWithoutToken()
+        || configured.stream()
+            .map(other -> other.service)
+            .anyMatch(
+                other -> other.hasDerivedId() || other.tags().containsAll(one.service.tags()));
+  }
+
+  /**
+   * Returns whether another registration that is not hidden has the same name, address and port.
+   */
+  boolean sharesAddress(Registration one) {
+    List<Registration> same = at(one.place());
+    if (same.size() < 2) {
+      return false;
+    }
+    List<Registration> configured =
+        same.stream().filter(other -> other.service.configured()).toList();
+    return same.stream()
+        .anyMatch(
+            other ->
+                !other.equals(one)
+                    && !isHidden(other, configured)
+                    && other.owner().mayChange(one.owner()));
+  }
+
+  /** Returns the services at an entry of the tag {@code svc}. */
+  List<Registration> at(String place) {
+    return services.values().stream()
+        .filter(one -> !one.isNode && !one.isUnresolved() && one.place().equals(place))
+        .toList();
+  }
+
+  /**
+   * Returns the services that are at the place of another one which their owner may not change, as
+   * the same port for UDP. Others see one instance there, and what it is says that owner alone; of
+   * two local users, the first.
+   */
+  Set<Registration> guests() {
+    Map<String, Owner> hosts = new HashMap<>();
+    List<Registration> all = all().stream().filter(one -> !one.isUnresolved()).toList();
+    for (Registration one : all) {
+      hosts.merge(one.place(), one.owner(), (first, next) -> next.mayChange(first) ? next : first);
+    }
+    return all.stream()
+        .filter(one -> !one.owner().mayChange(hosts.getOrDefault(one.place(), Owner.ANYBODY)))
+        .collect(Collectors.toSet());
+  }
+
+  /** Returns the service of the settings that replaces one, or else that one itself. */
+  Registration counting(Registration one) {
+    List<Registration> configured =
+        at(one.place()).stream().filter(other -> other.service.configured()).toList();
+    return isHidden(one, configured) ? configured.get(0) : one;
+  }
+
+  /** Returns the services whose checks do not count, since the settings name them without any. */
+  List<String> withoutTheirChecks() {
+    Set<String> unchecked =
+        services.values().stream()
+            .filter(one -> one.service.configured() && one.service.checks().isEmpty())
+            .map(Registration::place)
+            .collect(Collectors.toSet());
+    return all().stream()
+        .filter(one -> !one.service.checks().isEmpty() && unchecked.contains(one.place()))
+        .filter(one -> !counting(one).equals(one))
+        .map(Registration::place)
+        .distinct()
+        .toList();
+  }
+
+  @Nullable Registration find(String id) {
+    return services.get(id);
+  }
+
+  /**
+   * Requires that somebody may change all that a service would replace.
+   *
+   * @throws NotAllowedException if not
+   */
+  void requireMayRegister(LocalService service, Owner by) {
+    for (Registration old : replacedBy(service, by)) {
+      requireMayChange(old, service.id(), by);
+    }
+  }
+
+  /** Requires that somebody may change a service; the ID is what he has called it. */
+  static void requireMayChange(Registration service, String id, Owner by) {
+    if (!service.service.configured() && !by.mayChange(service.owner())) {
+      throw new NotAllowedException(
+          "another user has registered %s over api.socket; send the request there as this user, or add yours to api.allow"
+              .formatted(SafeText.quote(id)));
+    }
+  }
+
+  /** See {@link Registrar#forgetOwners}. */
+  void forgetOwners(boolean hasUsers, boolean hasToken) {
+    services.replaceAll(
+        (id, one) -> {
+          Owner old = one.owner();
+          String user = hasUsers ? old.user() : "";
+          Owner owner = new Owner(old.isTrusted() && (hasToken || !user.isEmpty()), user);
+          return one.service.configured() || owner.equals(old)
+              ? one
+              : one.with(new Entry(one.service, owner), one.resolved());
+        });
+  }
+
+  /** Notes that all services may have the products that they have. */
+  void setVerified() {
+    if (services.values().stream().anyMatch(one -> one.entry.isUnverified())) {
+      services.replaceAll(
+          (id, one) -> one.with(new Entry(one.service, one.owner()), one.resolved()));
+      save(StateFile::write);
+    }
+  }
+
+  /** Replaces a service by the same one at another address. */
+  Registration move(Registration one, LocalService moved) {
+    Registration next =
+        one.with(new Entry(moved, one.owner(), one.entry.isUnverified()), resolved(moved));
+    services.put(one.id(), next);
+    save(StateFile::write);
+    return next;
+  }
+
+  /**
+   * Returns the services whose check a client means by an ID: the newest one of each name. If the
+   * user has registered some over the Unix socket, no other ones: somebody else may have chosen the
+   * same ID on purpose.
+   *
+   * @throws NotAllowedException if only others have such a check
+   */
+  List<Registration> withCheck(String checkId, Owner by) {
+    List<Registration> found =
+        services.values().stream().filter(one -> one.service.hasCheck(checkId)).toList();
+    boolean hasOwn = found.stream().anyMatch(one -> one.isOf(by.user()));
+    Map<String, Registration> newest = new LinkedHashMap<>();
+    for (Registration one : found) {
+      boolean isChangeable = one.service.configured() || by.mayChange(one.owner());
+      if (hasOwn ? one.isOf(by.user()) : isChangeable) {
+        newest.put(one.name(), one);
+      }
+    }
+    if (newest.isEmpty() && !found.isEmpty()) {
+      requireMayChange(found.get(0), checkId, by);
+    }
+    return List.copyOf(newest.values());
+  }
+
+  /**
+   * Replaces the services of the settings. Equal ones keep their states.
+   *
+   * @return the old places of those that have moved to another port, as in the tag {@code svc}
+   */
+  List<String> configure(List<LocalService> configured) {
+    List<Registration> before = checked().stream().filter(one -> one.service.configured()).toList();
+    Set<String> names = new HashSet<>();
+    for (LocalService service : configured) {
+      Registration old = services.get(service.id());
+      if (old == null || !old.service.equals(service)) {
+        Registration next =
+            create(new Entry(service, Owner.OPERATOR), old, /* isRestored= */ false);
+        services.put(service.id(), next);
+        if (old == null) {
+          names.add(next.name());
+        }
+      }
+    }
+    Set<String> ids = configured.stream().map(LocalService::id).collect(Collectors.toSet());
+    List<Registration> gone = before.stream().filter(one -> !ids.contains(one.id())).toList();
+    gone.forEach(one -> services.remove(one.id()));
+    gone.forEach(one -> reports.delete(one.id()));
+    return gone.stream()
+        .filter(one -> names.contains(one.name()))
+        .map(Registration::place)
+        .toList();
+  }
+
+  private Registration create(Entry entry, @Nullable Registration old, boolean isRestored) {
+    LocalService service = entry.service();
+    Registration predecessor = old != null && old.passesStateTo(entry.owner()) ? old : null;
+    return new Registration(
+        entry, resolved(service), checks.checks(service, predecessor, isRestored));
+  }
+
+  /** Returns whether a service would replace a registration whose state it must not inherit. */
+  boolean isTakeover(LocalService service, Owner by) {
+    return replacedBy(service, by).stream().anyMatch(old -> !old.passesStateTo(by));
+  }
+
+  /**
+   * Adds a service of the API.
+   *
+   * @param by the sender, which owns the registration whoever owned the one that it replaces
+   * @param isUnverified whether the products of the node are not known yet
+   * @throws IllegalArgumentException if there are too many, or it comes from the settings
+   * @throws StoreException if it would be lost with this process; then nothing has changed
+   */
+  Registration register(LocalService service, Owner by, boolean isUnverified) {
+    requireChangeable(service.id(), "change");
+    requirePlace(service, by, 0);
+    List<Registration> replaced = replacedBy(service, by);
+    Entry entry = new Entry(service, by, isUnverified);
+    Registration old = services.get(service.id());
+    if (old == null && !replaced.isEmpty()) {
+      old = replaced.get(0);
+    }
+    Registration added = create(entry, old, /* isRestored= */ false);
+    Map<String, Registration> next = new LinkedHashMap<>(services);
+    next.put(service.id(), added);
+    next.values().removeAll(replaced);
+    requireSpace(next);
+    save(next, service.isNode(), StateFile::keep);
+    services = next;
+    replaced.stream()
+        .filter(one -> !one.id().equals(service.id()))
+        .forEach(one -> reports.delete(one.id()));
+    if (replaced.isEmpty() && services.size() == NEARLY_FULL) {
+      LOG.log(
+          Level.WARNING,
+          "this node has %d services, and can have %d; deregister those that have ended, or let applications register with DeregisterCriticalServiceAfter"
+              .formatted(NEARLY_FULL, MAX_SERVICES));
+    }
+    return added;
+  }
+
+  /** Requires that the next services are not too long, or no longer than the present ones. */
+  private void requireSpace(Map<String, Registration> next) {
+    if (isTooLong(length(next.values()))) {
+      throw new IllegalArgumentException(
+          "the registrations of this node would have more than %d characters; use shorter checks, tags and metadata, or deregister some services"
+              .formatted(MAX_LENGTH));
+    }
+  }
+
+  private boolean isTooLong(long next) {
+    return next > MAX_LENGTH && next > length(services.values());
+  }
+
+  /** Returns a service that has to leave since all would be too long with one that registers. */
+  Optional<Registration> givingSpaceTo(LocalService service, Owner by) {
+    long present = length(services.values());
+    if (present < MAX_LENGTH / 2) {
+      return Optional.empty(); // Nearly always, and faster.
+    }
+    long added =
+        RegistrationFile.text(new Entry(service, by)).length() - length(replacedBy(service, by));
+    return isTooLong(present + added)
+        ? newestOfMost(all(), by, Registrations::length, added)
+        : Optional.empty();
+  }
+
+  private static long length(Collection<Registration> all) {
+    return all.stream()
+        .filter(one -> !one.service.configured())
+        .mapToLong(one -> one.text().length())
+        .sum();
+  }
+
+  /** Returns the registrations that a new one replaces. */
+  List<Registration> replacedBy(LocalService service, Owner by) {
+    String place = resolved(service).toString();
+    Registration known = services.get(service.id());
+    boolean isUpdate = known != null && known.place().equals(place);
+    List<Registration> replaced = new ArrayList<>();
+    for (Registration other : services.values()) {
+      boolean isAtSameAddress =
+          !other.service.configured()
+              && !other.isNode
+              && other.place().equals(place)
+              && unresolvedHost(other.service).equals(unresolvedHost(service))
+              && other.service.isUdp() == service.isUdp();
+      if (other.id().equals(service.id())
+          || (isAtSameAddress && !canShare(other, service, by, isUpdate))) {
+        replaced.add(other);
+      }
+    }
+    return replaced;
+  }
+
+  /**
+   * Returns whether a service can stay beside a registration with another ID at its address.
+   *
+   * @param isUpdate whether its own ID is registered there already, so that it is no restart
+   */
+  private static boolean canShare(
+      Registration other, LocalService service, Owner by, boolean isUpdate) {
+    if (service.port() == 0) {
+      return service.checks().stream().noneMatch(check -> other.service.hasCheck(check.id()));
+    }
+    boolean isRestart =
+        !isUpdate
+            && Set.copyOf(service.tags()).equals(Set.copyOf(other.service.tags()))
+            && service.hasSameChecks(other.service);
+    return !isRestart && by.mayChange(other.owner()) && other.owner().mayChange(by);
+  }
+
+  private static String unresolvedHost(LocalService service) {
+    return service.details().isUnresolved() ? service.details().address() : "";
+  }
+
+  /** Returns whether another service must leave before this one can register. */
+  boolean isFullFor(LocalService service, Owner by) {
+    return all().size() >= MAX_SERVICES && !service.isNode() && replacedBy(service, by).isEmpty();
+  }
+
+  /**
+   * Requires that the number of services allows a registration.
+   *
+   * @param leaving how many services are removed first
+   */
+  void requirePlace(LocalService service, Owner by, int leaving) {
+    if (isFullFor(service, by) && all().size() - leaving >= MAX_SERVICES) {
+      throw new IllegalArgumentException(
+          "cannot register %s: this node has %d services, and the API adds services only up to %d; deregister some of them"
+              .formatted(SafeText.quote(service.id()), all().size(), MAX_SERVICES));
+    }
+  }
+
+  /** Returns whether removing one service would make room for a new one. */
+  boolean isExactlyFull() {
+    return all().size() == MAX_SERVICES;
+  }
+
+  /**
+   * Returns the newest service of the local user who has registered the most, if somebody has
+   * fewer: nobody can take all places. The settings and who has the token come first.
+   */
+  Optional<Registration> newestOfMost(Owner by) {
+    return newestOfMost(all(), by, List::size, 1);
+  }
+
+  /** The same for any amount, of which the sender wants to add some. */
+  static Optional<Registration> newestOfMost(
+      List<Registration> all, Owner by, ToLongFunction<List<Registration>> amount, long added) {
+    Map<Owner, List<Registration>> shares =
+        all.stream()
+            .filter(one -> !one.isNode && one.isWithoutToken())
+            .collect(Collectors.groupingBy(Registration::owner));
+    long own = by.isTrusted() ? 0 : amount.applyAsLong(shares.getOrDefault(by, List.of())) + added;
+    return shares.values().stream()
+        .max(Comparator.comparingLong(amount))
+        .filter(most -> amount.applyAsLong(most) > own)
+        .map(most -> most.get(most.size() - 1));
+  }
+
+  /** Requires that an ID is not that of a configured service. */
+  void requireChangeable(String id, String verb) {
+    Registration old = services.get(id);
+    if (old != null && old.service.configured()) {
+      throw new IllegalArgumentException(
+          "the service %s comes from the settings; %s it there"
+              .formatted(SafeText.quote(id), verb));
+    }
+  }
+
+  /** Removes a service of the API, and returns it; null if the ID is unknown. */
+  @Nullable Registration remove(String id) {
+    requireChangeable(id, "remove");
+    Registration removed = services.remove(id);
+    if (removed != null) {
+      save(StateFile::write);
+      reports.delete(id);
+    }
+    return removed;
+  }
+
+  /** Adds a service of the file. One that is not valid costs no other one. */
+  private void restore(JsonValue saved) {
+    try {
+      Entry entry = RegistrationFile.read(saved.asObject());
+      services.computeIfAbsent(
+          entry.service().id(), id -> create(entry, null, /* isRestored= */ true));
+    } catch (IllegalArgumentException | JsonException e) {
+      LOG.log(
+          Level.WARNING,
+          Incident.loss(
+              "a saved registration could not be restored",
+              "ignoring a saved registration: " + e.getMessage()));
+    }
+  }
+}

@@ -1,0 +1,292 @@
+package io.github.serfhandler.service.registry;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.files.FileAccess;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.files.WriteResult;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.check.CheckResult;
+import io.github.serfhandler.service.check.CheckState;
+import io.github.serfhandler.service.check.CheckTracker;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.util.Sha256;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributeView;
+import java.nio.file.attribute.FileTime;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the states of TTL checks on disk, so that a report which the API has acknowledged survives
+ * a crash of this process. Used under the lock of {@link LocalServices}.
+ *
+ * <p>Each service with TTL checks has one small file, so the cost of a report does not depend on
+ * the number of services. A report that changes nothing only sets the modification time of that
+ * file, at most once a second. The next process restores a failure regardless of its age, and a
+ * success if the last report is within the TTL.
+ *
+ * <p>Writes do not wait for the disk, because no state applies after a reboot.
+ */
+final class SavedReports {
+  /** The directory of the files, in {@link StateFile#FOLDER}. */
+  static final String DIRECTORY = "ttl-checks";
+
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+
+  /** How much older than the last report the modification time of a file can be. */
+  private static final Duration PRECISION = Duration.ofSeconds(1);
+
+  /** The output of a check can contain secrets. */
+  private static final FileAccess PRIVATE = FileAccess.mode(0600);
+
+  private static final String CHECKS = "checks";
+  private static final String STATUS = "status";
+  private static final String OUTPUT = "output";
+  private static final String SINCE = "since";
+  private static final String UNREPORTED = "unreported";
+  private static final String ADDED = "added";
+
+  private record Report(CheckState state, boolean isUnreported, boolean isAdded) {}
+
+  /** The content of a file, and when its modification time was set, as of {@link #nanoTime}. */
+  private record Saved(List<Report> reports, long at) {}
+
+  private final Registrations registrations;
+  private final Clock clock;
+  private final LongSupplier nanoTime;
+  private final String boot = ServiceStatusFile.bootId();
+
+  /** What this process has written, by service ID. */
+  private final Map<String, Saved> saved = new HashMap<>();
+
+  /** Why the state of a service is not on disk, by service ID. */
+  private final Map<String, String> failures = new HashMap<>();
+
+  private @Nullable FileStore store;
+  private Path confDir = Path.of("");
+
+  /** Whether this process owns the files. A command that runs beside the daemon does not. */
+  private boolean isStarted;
+
+  SavedReports(Registrations registrations, Clock clock, LongSupplier nanoTime) {
+    this.registrations = registrations;
+    this.clock = clock;
+    this.nanoTime = nanoTime;
+  }
+
+  /** Uses another configuration directory. The states of a running process move there. */
+  void open(FileStore files, Path directory) {
+    store = files;
+    confDir = directory;
+    saved.clear();
+    if (isStarted) {
+      deleteUnknown();
+      registrations.checked().forEach(this::trySave);
+    }
+  }
+
+  /** Restores the states of an earlier process and starts saving. Later calls do nothing. */
+  void start() {
+    FileStore files = store;
+    if (!isStarted && files != null) {
+      isStarted = true;
+      deleteUnknown();
+      for (Registration one : registrations.checked()) {
+        if (!reports(one).isEmpty()) {
+          boolean unused =
+              new StateFile(files, confDir, DIRECTORY + "/" + name(one.id()), LOG)
+                  .read(false, json -> restore(one, json));
+        }
+      }
+    }
+  }
+
+  private boolean restore(Registration service, JsonValue file) {
+    if (!file.required(ServiceStatusFile.BOOT).asText().equals(boot)) {
+      return false;
+    }
+    Instant reported = Instant.ofEpochMilli(path(service.id()).toFile().lastModified());
+    Duration age = Duration.between(reported, clock.instant()).minus(PRECISION);
+    for (CheckTracker check : service.checks.all()) {
+      JsonValue json = file.required(CHECKS).member(check.spec.id()).orElse(null);
+      if (json == null || !check.isReport()) {
+        continue;
+      }
+      HealthStatus status =
+          HealthStatus.valueOf(json.required(STATUS).asText().toUpperCase(Locale.ROOT));
+      if (status == HealthStatus.PENDING) {
+        check.isAdded = json.required(ADDED).asBoolean();
+      } else if (status == HealthStatus.CRITICAL || age.compareTo(check.spec.period()) < 0) {
+        check.isUnreported = json.required(UNREPORTED).asBoolean();
+        check.adopt(
+            CheckResult.of(status, json.required(OUTPUT).asText()),
+            Instant.parse(json.required(SINCE).asText()),
+            nanoTime.getAsLong());
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Saves the states of the TTL checks of a service.
+   *
+   * @throws StoreException if they cannot be written; {@link #retry} tries again
+   */
+  void save(Registration service) {
+    FileStore files = store;
+    if (!isStarted || files == null) {
+      return;
+    }
+    String id = service.id();
+    List<Report> reports = reports(service);
+    Saved last = saved.get(id);
+    long now = nanoTime.getAsLong();
+    boolean isSame = last != null && last.reports().equals(reports);
+    if (last != null && isSame && now - last.at() < PRECISION.toNanos()) {
+      return;
+    } else if (reports.isEmpty()) {
+      delete(id);
+      return;
+    }
+    Path file = path(id);
+    try {
+      if (!isSame || !touch(file)) {
+        WriteResult unused = files.writeUnsynced(file, text(id, reports), PRIVATE);
+        boolean ignored = touch(file); // The store does not write an unchanged file.
+      }
+      saved.put(id, new Saved(reports, now));
+      failures.remove(id);
+    } catch (StoreException e) {
+      delete(id); // An outdated state must not return, and deleting works on a full disk.
+      failures.put(id, String.valueOf(e.getMessage()));
+      throw e;
+    }
+  }
+
+  /** Saves a change that no client waits for. A failure shows in {@link #problem}. */
+  void trySave(Registration service) {
+    try {
+      save(service);
+    } catch (StoreException e) {
+      LOG.log(Level.DEBUG, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Writes again what could not be written. */
+  void retry() {
+    for (String id : List.copyOf(failures.keySet())) {
+      Registration service = registrations.find(id);
+      if (service != null) {
+        trySave(service);
+      }
+    }
+  }
+
+  /** Returns why a state is not on disk; empty if all are. */
+  String problem() {
+    return failures.values().stream().sorted().findFirst().orElse("");
+  }
+
+  /** Deletes the states of a service. */
+  void delete(String id) {
+    saved.remove(id);
+    failures.remove(id);
+    if (isStarted) {
+      delete(path(id));
+    }
+  }
+
+  private static void delete(Path file) {
+    try {
+      Files.deleteIfExists(file);
+    } catch (IOException e) {
+      LOG.log(Level.DEBUG, "cannot delete " + file + ": " + e);
+    }
+  }
+
+  private void deleteUnknown() {
+    Set<Path> known =
+        registrations.checked().stream().map(one -> path(one.id())).collect(Collectors.toSet());
+    if (!Files.isDirectory(directory(), LinkOption.NOFOLLOW_LINKS)) {
+      return;
+    }
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory(), "*.json")) {
+      for (Path file : files) {
+        if (!known.contains(file)) {
+          delete(file);
+        }
+      }
+    } catch (IOException | DirectoryIteratorException e) {
+      LOG.log(Level.DEBUG, "cannot list " + directory() + ": " + e);
+    }
+  }
+
+  /** Sets the modification time of a file to now. Returns false if that fails. */
+  private boolean touch(Path file) {
+    try {
+      Files.getFileAttributeView(file, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+          .setTimes(FileTime.from(clock.instant()), null, null);
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static List<Report> reports(Registration service) {
+    return service.checks.all().stream()
+        .filter(CheckTracker::isReport)
+        .map(check -> new Report(check.state(), check.isUnreported, check.isAdded))
+        .toList();
+  }
+
+  private byte[] text(String id, List<Report> reports) {
+    JsonObject.Builder checks = JsonObject.builder();
+    for (Report report : reports) {
+      CheckState state = report.state();
+      checks.put(
+          state.check().id(),
+          JsonObject.builder()
+              .put(STATUS, state.status().word())
+              .put(OUTPUT, state.output())
+              .put(SINCE, state.since().toString())
+              .put(UNREPORTED, report.isUnreported())
+              .put(ADDED, report.isAdded())
+              .build());
+    }
+    JsonObject.Builder json = JsonObject.builder().put("id", id).put(ServiceStatusFile.BOOT, boot);
+    return (json.put(CHECKS, checks.build()).build().compact() + "\n").getBytes(UTF_8);
+  }
+
+  private Path directory() {
+    return confDir.resolve(StateFile.FOLDER).resolve(DIRECTORY);
+  }
+
+  private Path path(String id) {
+    return directory().resolve(name(id));
+  }
+
+  /** An ID can contain any visible characters, so it cannot be a file name. */
+  private static String name(String id) {
+    return HexFormat.of().formatHex(Sha256.of(id.getBytes(UTF_8))) + ".json";
+  }
+}

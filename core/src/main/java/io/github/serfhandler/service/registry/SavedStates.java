@@ -1,0 +1,96 @@
+package io.github.serfhandler.service.registry;
+
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.check.CheckResult;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.definition.LocalService;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * What an earlier process knew of services and checks, from its {@link ServiceStatusFile status
+ * file}. Not changed after it was read.
+ *
+ * @param times since when services and checks had their status, by {@link #key}
+ * @param results those of the checks, by the ID of their service and their own
+ * @param stopped when that process ended; long ago if it was killed
+ * @param isOfEarlierBoot whether the machine, and so each service, has started again since
+ */
+record SavedStates(
+    Map<String, Instant> times,
+    Map<String, Map<String, CheckResult>> results,
+    Instant stopped,
+    boolean isOfEarlierBoot) {
+  static final SavedStates NONE = new SavedStates(Map.of(), Map.of(), Instant.EPOCH, false);
+
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+
+  static SavedStates read(FileStore store, Path confDir) {
+    return new StateFile(store, confDir, ServiceMonitor.STATUS_FILE, LOG)
+        .read(NONE, SavedStates::parse);
+  }
+
+  private static SavedStates parse(JsonValue file) {
+    Map<String, Instant> times = new HashMap<>();
+    Map<String, Map<String, CheckResult>> results = new HashMap<>();
+    for (JsonValue service : file.required("services").asArray()) {
+      addTime(times, service);
+      Map<String, CheckResult> ofService =
+          results.computeIfAbsent(place(service.required("id").asText()), id -> new HashMap<>());
+      for (JsonValue check : service.required("checks").asArray()) {
+        addTime(times, check);
+        for (HealthStatus status : HealthStatus.values()) {
+          if (status != HealthStatus.PENDING
+              && status.word().equals(check.required("status").asText())) {
+            ofService.put(
+                check.required("id").asText(),
+                CheckResult.of(status, check.required("output").asText()));
+          }
+        }
+      }
+    }
+    return new SavedStates(
+        times,
+        results,
+        file.member(ServiceStatusFile.STOPPED)
+            .map(time -> Instant.parse(time.asText()))
+            .orElse(Instant.EPOCH),
+        file.member(ServiceStatusFile.BOOT)
+            .filter(id -> !id.asText().equals(ServiceStatusFile.bootId()))
+            .isPresent());
+  }
+
+  private static void addTime(Map<String, Instant> times, JsonValue state) {
+    String since = state.required("since").asText();
+    if (!since.isEmpty()) { // A drained service without checks has none.
+      String key = key(state.required("id").asText(), state.required("status").asText());
+      times.put(key, Instant.parse(since));
+    }
+  }
+
+  static String key(String id, String status) {
+    return status + " " + id;
+  }
+
+  /** The file does not say who has registered a check of the node. */
+  private static String place(String serviceId) {
+    return LocalService.isNode(serviceId) ? LocalService.NODE : serviceId;
+  }
+
+  /** Returns the results of a service's checks, or of all those of the node, by their IDs. */
+  Map<String, CheckResult> of(String serviceId) {
+    return results.getOrDefault(place(serviceId), Map.of());
+  }
+
+  /** Returns whether a check of this service or of the node failed. */
+  boolean hasFailure(String serviceId) {
+    return Stream.of(serviceId, LocalService.NODE)
+        .flatMap(id -> of(id).values().stream())
+        .anyMatch(result -> result.status() == HealthStatus.CRITICAL);
+  }
+}

@@ -1,0 +1,382 @@
+package io.github.serfhandler.service.registry;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.client.SerfInterruptedException;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.files.FileAccess;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.service.check.CheckResult;
+import io.github.serfhandler.service.check.CheckRunner;
+import io.github.serfhandler.service.check.CheckState;
+import io.github.serfhandler.service.check.CheckTracker;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.tags.LocalTags;
+import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.WorkerThread;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the checks of the {@link LocalServices} when they are due, and announces their states in the
+ * tags of the Serf agent. Thread-safe.
+ *
+ * <p>One thread runs the checks by a {@link CheckRunner}, and one sets the tags. They exist from
+ * the first snapshot on in which there is something to do.
+ */
+public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
+  /** The name of the status file in {@link StateFile#FOLDER}. */
+  public static final String STATUS_FILE = "checks.json";
+
+  /** The same with the values in the answers of applications, for root; only if there are some. */
+  public static final String PRIVATE_STATUS_FILE = "checks-private.json";
+
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+
+  /** The mean time between two changes of the tags, since each one is sent to all nodes. */
+  private static final long CHANGE_NANOS = Duration.ofSeconds(5).toNanos();
+
+  /** How many changes may follow each other at once: applications often start together. */
+  private static final int BURST = 3;
+
+  /** How long the next snapshot needs to show a change. */
+  private static final long READ_NANOS = Duration.ofMillis(300).toNanos();
+
+  /**
+   * The least time before a change for which clients wait: the tags have lost services that work,
+   * or show one that is out of use. Each service is announced before, so that these changes are at
+   * most as many as the others.
+   */
+  private static final long URGENT_NANOS = Duration.ofSeconds(1).toNanos();
+
+  /**
+   * How long the first change after a start waits for the first results of services that were
+   * announced before. One after the other, each would wait for {@link #CHANGE_NANOS}.
+   */
+  private static final long START_NANOS = Duration.ofSeconds(2).toNanos();
+
+  /** With so many services, a plan of the tags takes milliseconds. */
+  private static final int MANY = 100;
+
+  private static final long PLAN_NANOS_PER_SERVICE = Duration.ofNanos(500_000).toNanos();
+
+  /** How long tags and status file leave the processor to a change that is told directly. */
+  private static final long TOLD_NANOS = Duration.ofMillis(25).toNanos();
+
+  private static final long STATUS_NANOS = Duration.ofSeconds(1).toNanos();
+
+  private final LocalServices services;
+  private final SerfClient client;
+  private final StateFile statusFile;
+  private final StateFile privateFile;
+  private final CheckRunner runner = new CheckRunner();
+  private final WorkerThread checker = new WorkerThread();
+  private final WorkerThread announcer = new WorkerThread();
+
+  /** The checks that run. */
+  private final Set<CheckTracker> running = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean agentAnswers;
+
+  /** Why the tags cannot be set; empty if they can. */
+  private volatile String failure = "";
+
+  /** The tags of the last snapshot; null before the first. */
+  private volatile @Nullable ServiceTags present;
+
+  /** Where others reach this node; null while it is unknown. */
+  private volatile @Nullable InetAddress address;
+
+  private final long begin;
+
+  // Of the thread that sets the tags.
+  private final Backoff retries = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(5));
+  private long nextChange;
+  private long nextUrgent;
+  private long nextTry;
+  private long nextStatus;
+  private long nextPlan;
+  private boolean hasYielded;
+
+  /**
+   * Creates a monitor that waits for the first snapshot.
+   *
+   * @param client the local agent, whose tags are set
+   */
+  public ServiceMonitor(
+      LocalServices services, SerfClient client, FileStore store, Path confDir, long now) {
+    this.services = services;
+    this.client = client;
+    this.statusFile = new StateFile(store, confDir, STATUS_FILE, LOG);
+    this.privateFile =
+        new StateFile(store, confDir, PRIVATE_STATUS_FILE, FileAccess.mode(0600), LOG);
+    this.begin = now;
+    this.nextChange = now;
+    this.nextUrgent = now;
+    this.nextTry = now;
+    this.nextStatus = now;
+    services.onChange(this::changed);
+  }
+
+  @Override
+  public void lost(SerfException reason, boolean wasReachable) {
+    agentAnswers = false;
+    boolean unused = services.see("", Catalog.EMPTY); // The states of other nodes become stale.
+  }
+
+  @Override
+  public void read(Snapshot snapshot) {
+    agentAnswers = true;
+    if (services.see(snapshot.self(), snapshot.catalog())) {
+      runner.wakeup();
+    }
+    Optional<Node> self = snapshot.node(snapshot.self());
+    address = self.map(Node::addr).orElse(address);
+    Map<String, String> tags = self.map(Node::tags).orElse(Map.of());
+    ServiceTags last = present;
+    if (last == null || !last.all().equals(tags)) {
+      ServiceTags next = new ServiceTags(tags);
+      services.adopt(next);
+      present = next;
+      changed();
+    }
+  }
+
+  /** Starts the threads if there is something to do, and wakes them. */
+  private void changed() {
+    if (present == null || (!announcer.isStarted() && services.isIdle())) {
+      return;
+    }
+    checker.start("checks", this::check, LOG);
+    announcer.start("service-tags", () -> announce(System.nanoTime()), LOG);
+    runner.wakeup();
+    announcer.signal();
+  }
+
+  /** Starts what is due, and continues what runs; returns 0 to go on at once. */
+  private long check() {
+    for (CheckTracker check : services.start()) {
+      running.add(check);
+      runner.start(
+          check.spec,
+          services.registrar().ownerOf(check.serviceId),
+          services.placeOf(check, address),
+          result -> finish(check, result));
+    }
+    try {
+      runner.work(services.remaining());
+    } catch (IOException e) {
+      LOG.log(Level.WARNING, "cannot check services; retrying: " + e.getMessage());
+      return URGENT_NANOS;
+    }
+    return 0;
+  }
+
+  /** Takes a result, unless this monitor was closed: another one runs the check again. */
+  private void finish(CheckTracker check, CheckResult result) {
+    if (running.remove(check)) {
+      services.finish(check, result);
+      runner.wakeup();
+    }
+  }
+
+  /** Sets the tags if they differ, and returns the nanoseconds until the next call. */
+  long announce(long now) throws InterruptedException {
+    ServiceTags tags = present;
+    if (tags == null) {
+      return WorkerThread.NEVER;
+    }
+    boolean isTold = services.hasNews();
+    int size = services.size();
+    if (isTold && size < MANY) {
+      nextStatus = now; // The reason is in the file before a command can have started.
+    }
+    if (isTold && !hasYielded && nextPlan - now < TOLD_NANOS) {
+      hasYielded = true;
+      nextPlan = now + TOLD_NANOS;
+    }
+    if (nextPlan - now > 0) {
+      return nextPlan - now;
+    }
+    hasYielded = false;
+    ServiceTags planned = services.plan(tags).tags();
+    nextPlan = size < MANY ? now : now + size * PLAN_NANOS_PER_SERVICE;
+    boolean isCurrent = planned.equals(tags);
+    failure = isCurrent ? "" : failure;
+    long pause =
+        services.hasLostTags(tags) || !planned.inUse().containsAll(tags.inUse())
+            ? nextUrgent - now
+            : nextChange - now - (BURST - 1) * CHANGE_NANOS;
+    long wait = Math.max(nextTry - now, pause);
+    if (services.isStarting()) {
+      wait = Math.max(wait, begin + START_NANOS - now);
+    }
+    boolean isChanging = !isCurrent && wait <= 0;
+    if (isChanging) {
+      nextStatus = now; // Who sees the new tags finds their reason in the file.
+    }
+    long next = writeStatus(now);
+    if (!isChanging) {
+      return Math.min(next, isCurrent ? services.planIn() : wait);
+    }
+    try {
+      LocalTags.Change change = announcer.interruptibly(() -> services.announce(client));
+      if (!change.before().equals(change.after())) {
+        long debt = Math.max(nextChange - now, 0) + CHANGE_NANOS;
+        nextChange = now + Math.min(debt, BURST * CHANGE_NANOS);
+      }
+      nextUrgent = now + URGENT_NANOS;
+      nextTry = now + READ_NANOS;
+      retries.reset();
+      failure = "";
+    } catch (SerfInterruptedException e) {
+      throw new InterruptedException("closed"); // The next process announces them.
+    } catch (SerfException | IOException e) {
+      LOG.log(
+          retries.isReset() ? Level.WARNING : Level.DEBUG,
+          "cannot announce the services of this node; retrying: " + e.getMessage());
+      nextTry = now + retries.next().toNanos();
+      failure = String.valueOf(e.getMessage());
+    }
+    return Math.min(next, nextTry - now);
+  }
+
+  private long writeStatus(long now) {
+    if (nextStatus - now > 0) {
+      return nextStatus - now;
+    }
+    nextStatus = now + STATUS_NANOS;
+    if (services.checks().stream()
+        .allMatch(check -> check.output().equals(check.unmaskedOutput()))) {
+      privateFile.remove();
+    } else {
+      privateFile.writeUnsynced(services.status(/* hasValues= */ true));
+    }
+    statusFile.writeUnsynced(services.status(/* hasValues= */ false));
+    return WorkerThread.NEVER;
+  }
+
+  /** Returns which services other nodes do not see, and which checks cannot run. */
+  public List<Problem> problems() {
+    List<Problem> found = new ArrayList<>();
+    String missing = services.problem();
+    if (!missing.isEmpty()) {
+      found.add(
+          Problem.critical(Kind.SERVICE, "other nodes do not see all services of this one")
+              .because(missing));
+    }
+    if (!failure.isEmpty() && agentAnswers) {
+      found.add(
+          Problem.critical(Kind.SERVICE, "the states of services cannot be announced")
+              .because(failure));
+    }
+    found.addAll(services.recordProblems());
+    String unsaved = services.unsavedReports();
+    if (!unsaved.isEmpty()) {
+      found.add(
+          Problem.warning(Kind.SERVICE, "the states of TTL checks would not survive a restart")
+              .because(unsaved));
+    }
+    List<String> shadowed = services.shadowed();
+    if (!shadowed.isEmpty()) {
+      found.add(
+          Problem.warning(Kind.SERVICE, "the checks of " + Names.of(shadowed) + " do not count")
+              .because(
+                  "registered without a token, and announced by the configuration of the Serf agent")
+              .fix("remove it from the tag svc there, or set api.token"));
+    }
+    List<String> unchecked = services.withoutTheirChecks();
+    if (!unchecked.isEmpty()) {
+      found.add(
+          Problem.warning(Kind.SERVICE, "the checks of " + Names.of(unchecked) + " do not count")
+              .because("registered by the application; the settings name it without checks")
+              .fix("add the checks to the settings, or remove the service there"));
+    }
+    List<String> unresolved = services.unresolved();
+    if (!unresolved.isEmpty()) {
+      found.add(
+          Problem.warning(Kind.SERVICE, "registered, but not announced: " + Names.of(unresolved))
+              .because("its host name cannot be resolved")
+              .fix("add the name to DNS, or register an IP address"));
+    }
+    Map<String, List<String>> unrunnable = new TreeMap<>();
+    for (CheckState check : services.checks()) {
+      if (!check.problem().isEmpty()) {
+        unrunnable
+            .computeIfAbsent(check.problem(), unused -> new ArrayList<>())
+            .add(check.check().id());
+      }
+    }
+    unrunnable.forEach(
+        (reason, checks) ->
+            found.add(
+                Problem.warning(
+                        Kind.SERVICE,
+                        checks.size() == 1
+                            ? "the check " + checks.get(0) + " cannot run"
+                            : checks.size() + " checks cannot run")
+                    .because((checks.size() == 1 ? "" : Names.of(checks) + ": ") + reason)
+                    .fix("see which services nobody checks: serf-handler checks")));
+    return found;
+  }
+
+  /** Adds the number of checks by their status. */
+  public void collect(MetricSink sink) {
+    Map<HealthStatus, Integer> numbers = new EnumMap<>(HealthStatus.class);
+    int problems = 0;
+    for (CheckState check : services.checks()) {
+      numbers.merge(check.status(), 1, Integer::sum);
+      problems += check.problem().isEmpty() ? 0 : 1;
+    }
+    for (HealthStatus status : HealthStatus.values()) {
+      sink.gauge(
+          "serf_handler_checks",
+          "Checks of the services of this node, by status.",
+          numbers.getOrDefault(status, 0),
+          "status",
+          status.word());
+    }
+    sink.gauge(
+        "serf_handler_checks_unrunnable",
+        "Checks that cannot run, so that their status is old.",
+        problems);
+  }
+
+  /**
+   * Ends the threads, and the programs of checks that run. The tags stay. Another monitor can run
+   * all checks again, also those that hang here.
+   */
+  @Override
+  public void close() {
+    services.onChange(() -> {});
+    checker.close();
+    runner.wakeup();
+    WorkerThread.closeAll(List.of(checker, announcer), CheckRunner.CLOSE_TIMEOUT);
+    if (announcer.isStarted() && !announcer.isAlive()) {
+      statusFile.writeUnsynced(services.lastStatus());
+    }
+    runner.close();
+    running.clear();
+  }
+}

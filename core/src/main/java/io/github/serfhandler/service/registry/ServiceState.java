@@ -1,0 +1,37 @@
+package io.github.serfhandler.service.registry;
+
+import io.github.serfhandler.service.check.CheckSecrets;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.definition.LocalService;
+import java.time.Instant;
+
+/**
+ * The state of a service of this node. Immutable.
+ *
+ * @param service with its product, if that is known
+ * @param status the worst status of its checks
+ * @param unmaskedReason why it is unhealthy or out of rotation; otherwise empty. Only for
+ *     privileged readers, see {@link CheckSecrets}
+ * @param since when it got this status, or was drained
+ * @param drained whether it is taken out of service by hand, whatever its checks say
+ */
+public record ServiceState(
+    LocalService service,
+    HealthStatus status,
+    String unmaskedReason,
+    Instant since,
+    boolean drained) {
+  /**
+   * Returns the masked reason, which all local users and other nodes may read. The reason for a
+   * drain is not masked, because it was written for them.
+   */
+  public String reason() {
+    return drained ? unmaskedReason : CheckSecrets.withoutValues(unmaskedReason);
+  }
+
+  /** Omits the reason, which may contain secrets. */
+  @Override
+  public String toString() {
+    return service + ": " + status.word();
+  }
+}

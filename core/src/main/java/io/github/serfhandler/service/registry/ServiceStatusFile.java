@@ -1,0 +1,141 @@
+package io.github.serfhandler.service.registry;
+
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.service.check.CheckState;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.definition.LocalService;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * The status file of the services: what {@code checks} prints, and the next process takes as its
+ * {@link SavedStates}. Stateless.
+ */
+final class ServiceStatusFile {
+  static final String BOOT = "boot";
+  static final String STOPPED = "stopped";
+
+  private ServiceStatusFile() {}
+
+  /** Returns what Linux calls this start of the machine; empty if it does not tell. */
+  static String bootId() {
+    try {
+      return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
+    } catch (IOException e) {
+      return "";
+    }
+  }
+
+  /**
+   * Returns the content of a status file, which {@code checks} reads.
+   *
+   * @param unmasked whether only privileged users can read it
+   */
+  static String status(LocalServices services, boolean unmasked) {
+    return json(services, unmasked).build().indented() + "\n";
+  }
+
+  /** Returns the content of the public one for a process that ends now. */
+  static String last(LocalServices services, Instant now) {
+    return json(services, /* unmasked= */ false).put(STOPPED, time(now)).build().indented() + "\n";
+  }
+
+  private static JsonObject.Builder json(LocalServices services, boolean unmasked) {
+    List<CheckState> checks = services.checks();
+    Map<String, List<CheckState>> ofServices =
+        checks.stream().collect(Collectors.groupingBy(CheckState::serviceId));
+    List<String> ofOthers = services.shadowed();
+    List<JsonObject> all = new ArrayList<>();
+    for (ServiceState state : services.services()) {
+      LocalService service = state.service();
+      all.add(
+          JsonObject.builder()
+              .put("service", service.toString())
+              .put("id", service.id())
+              .put("source", source(service, ofOthers))
+              .put("status", state.status().word())
+              .put("drained", state.drained())
+              .put("since", time(state.since()))
+              .put("reason", unmasked ? state.unmaskedReason() : state.reason())
+              .put(
+                  "checks",
+                  JsonArray.of(
+                      ofServices.getOrDefault(service.id(), List.of()).stream()
+                          .map(check -> json(check, unmasked))
+                          .toList()))
+              .build());
+    }
+    checks.stream()
+        .filter(check -> LocalService.isNode(check.serviceId()))
+        .forEach(check -> all.add(ofNode(check, unmasked)));
+    services
+        .drainedWithoutChecks()
+        .forEach(
+            (name, reason) ->
+                all.add(
+                    JsonObject.builder()
+                        .put("service", name)
+                        .put("id", name)
+                        .put("source", "tags")
+                        .put("status", HealthStatus.PASSING.word())
+                        .put("drained", true)
+                        .put("since", "")
+                        .put("reason", reason)
+                        .put("checks", JsonArray.EMPTY)
+                        .build()));
+    return JsonObject.builder()
+        .put("pid", ProcessHandle.current().pid())
+        .put(BOOT, bootId())
+        .put("problem", services.problem())
+        .put("services", JsonArray.of(all));
+  }
+
+  /** Returns who announces a service. */
+  private static String source(LocalService service, List<String> ofOthers) {
+    return service.configured()
+        ? "settings"
+        : ofOthers.contains(service.toString()) ? "tags" : "api";
+  }
+
+  /** Returns a check of the node in the place of a service. */
+  private static JsonObject ofNode(CheckState check, boolean unmasked) {
+    boolean configured = check.serviceId().equals(LocalService.CONFIGURED_NODE);
+    return JsonObject.builder()
+        .put("service", "the node")
+        .put("id", configured ? LocalService.CONFIGURED_NODE : LocalService.NODE)
+        .put("source", configured ? "settings" : "api")
+        .put("status", check.status().word())
+        .put("drained", false)
+        .put("since", time(check.since()))
+        .put("reason", check.status() == HealthStatus.PASSING ? "" : output(check, unmasked))
+        .put("checks", JsonArray.of(json(check, unmasked)))
+        .build();
+  }
+
+  private static JsonObject json(CheckState check, boolean unmasked) {
+    return JsonObject.builder()
+        .put("id", check.check().id())
+        .put("kind", check.check().kind().type())
+        .put("status", check.status().word())
+        .put("since", time(check.since()))
+        .put("output", output(check, unmasked))
+        .put("problem", check.problem())
+        .build();
+  }
+
+  private static String output(CheckState check, boolean unmasked) {
+    return unmasked ? check.unmaskedOutput() : check.output();
+  }
+
+  static String time(Instant time) {
+    return time.truncatedTo(ChronoUnit.SECONDS).toString();
+  }
+}

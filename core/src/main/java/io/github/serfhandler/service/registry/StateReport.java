@@ -1,0 +1,217 @@
+package io.github.serfhandler.service.registry;
+
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.service.check.CheckState;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.check.ServiceChecks;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.service.registry.DrainedServices.Drain;
+import io.github.serfhandler.service.tags.ManagedTags;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The words for the services of this node: the state of each one, and why it is out of use. It
+ * explains what {@link Announcer} decides. Made anew for each question, and used under the lock of
+ * {@link LocalServices}.
+ *
+ * <p>A service that is drained shows that first. Then come a failed check of the node, the worst of
+ * its own checks, and what keeps a working service from being announced.
+ *
+ * @param nodes the entries with the checks of the node itself
+ * @param missing the services for which the tags have no space
+ * @param now the time, as of {@link System#nanoTime}
+ */
+record StateReport(
+    Registrations registrations,
+    List<Registration> nodes,
+    Drains drains,
+    AnnouncedTags tags,
+    Set<String> missing,
+    long now) {
+  private static final String RETURNS = "works again, announced within seconds";
+  private static final String BY_HAND = "set by hand in the tag down";
+
+  /** There is no space in an answer for all of a node whose tags are full. */
+  private static final int MAX_UNANNOUNCED = 5;
+
+  /**
+   * Returns a failed check of the node that takes the services of somebody out of use.
+   *
+   * @param owner of the services; {@link Owner#OPERATOR} for all others in the tags
+   */
+  Optional<CheckState> nodeFailure(Owner owner) {
+    return nodes.stream()
+        .filter(node -> node.owner().mayChange(owner))
+        .flatMap(node -> node.checks.states().stream())
+        .filter(check -> check.status() == HealthStatus.CRITICAL)
+        .findFirst();
+  }
+
+  /** Returns the services that the tags announce or that are registered. */
+  List<ServiceRegistration> known() {
+    List<ServiceRegistration> known = new ArrayList<>(tags.services());
+    registrations.all().forEach(service -> known.add(service.inCatalog()));
+    return known;
+  }
+
+  /** Returns whether a service that was announced before has no result of its checks yet. */
+  boolean isStarting() {
+    return registrations.counted().stream()
+        .anyMatch(
+            service ->
+                tags.own().services().contains(service.place())
+                    && service.checks.worst() == HealthStatus.PENDING);
+  }
+
+  /** Returns the services in the order of their registration. */
+  List<ServiceState> services() {
+    return registrations.counted().stream().map(this::state).toList();
+  }
+
+  ServiceState state(Registration registered) {
+    LocalService service = registered.resolved();
+    ServiceChecks checks = registered.checks;
+    HealthStatus status = checks.status(now);
+    Optional<Drain> drain = drains.of(registered);
+    if (drain.isPresent()) {
+      return new ServiceState(
+          service, status, drain.get().toString(), drain.get().since(), /* drained= */ true);
+    }
+    Optional<CheckState> failure = nodeFailure(registered.owner());
+    if (failure.isPresent()) {
+      return new ServiceState(
+          service,
+          HealthStatus.CRITICAL,
+          "the check %s of the node fails: ".formatted(failure.get().check())
+              + failure.get().unmaskedOutput(),
+          failure.get().since(),
+          /* drained= */ false);
+    }
+    String reason =
+        checks.isDelayed() ? "announced as down for some more time, as it failed often" : "";
+    Instant since = checks.added;
+    for (CheckState check : checks.states()) {
+      if (check.status() == status) {
+        reason = status == HealthStatus.PASSING ? reason : check.unmaskedOutput();
+        since = check.since();
+      }
+    }
+    if (registered.isUnresolved()) {
+      reason = "not announced: cannot resolve " + service.details().address();
+    } else if (reason.isEmpty() && checks.isUnreported()) {
+      reason = "no report yet";
+    } else if (status != HealthStatus.CRITICAL && service.product().isEmpty()) {
+      reason = "not announced: this node has no product";
+    } else if (status != HealthStatus.CRITICAL && missing.contains(service.toString())) {
+      reason = "not announced: no space is left in the tags of this node";
+    }
+    if (checks.isAwaited() && status != HealthStatus.CRITICAL) {
+      reason = "returns after the next successful check, as it was drained";
+    }
+    return new ServiceState(service, status, reason, since, /* drained= */ false);
+  }
+
+  /**
+   * Returns the service of the API that has failed for the longest time; empty if all work.
+   *
+   * @param by who must be allowed to change it
+   */
+  Optional<ServiceState> longestFailed(Owner by) {
+    return registrations.all().stream()
+        .filter(one -> !one.service.configured() && by.mayChange(one.owner()))
+        .filter(one -> one.checks.status(now) == HealthStatus.CRITICAL)
+        .map(this::state)
+        .min(Comparator.comparing(ServiceState::since));
+  }
+
+  /**
+   * Returns the reason of each service that the tags announce as down, and of some that other nodes
+   * do not know at all. The record has those of the rest.
+   */
+  Map<String, String> downReasons() {
+    Map<String, String> reasons = new TreeMap<>();
+    Set<String> known = new HashSet<>();
+    tags.withUntagged().forEach(service -> known.addAll(ManagedTags.entries(service)));
+    for (ServiceRegistration service : tags.services()) {
+      if (service.down()) {
+        reasons.put(DownReasons.key(service), downReason(service));
+      }
+    }
+    registrations.counted().stream()
+        .filter(one -> !known.contains(one.place()) && !one.resolved().product().isEmpty())
+        .limit(MAX_UNANNOUNCED)
+        .forEach(
+            one -> {
+              String reason = state(one).reason();
+              reasons.putIfAbsent(
+                  DownReasons.key(one.inCatalog()),
+                  reason.isEmpty() ? "not announced: its checks have no result yet" : reason);
+            });
+    return reasons;
+  }
+
+  String downReason(ServiceRegistration service) {
+    Optional<Drain> drain = drains.of(service);
+    if (drain.isPresent()) {
+      return drain.get().toString();
+    }
+    ServiceState state = registered(service);
+    if (state == null) {
+      return DrainedServices.isAmong(tags.own().down(), service, registrations.products())
+          ? RETURNS
+          : BY_HAND;
+    }
+    return downReason(state);
+  }
+
+  static String downReason(ServiceState state) {
+    if (state.status() == HealthStatus.CRITICAL && !state.drained()) {
+      return "check failed at %s: %s"
+          .formatted(ServiceStatusFile.time(state.since()), state.reason());
+    }
+    return state.reason().isEmpty() ? RETURNS : state.reason();
+  }
+
+  /** Returns the registered service that an entry of the tags describes; null if there is none. */
+  private @Nullable ServiceState registered(ServiceRegistration service) {
+    List<String> places = ManagedTags.entries(service);
+    return registrations.counted().stream()
+        .filter(one -> places.contains(one.place()))
+        .findFirst()
+        .map(this::state)
+        .orElse(null);
+  }
+
+  /** Returns the services that others have taken out of service in the tag {@code down}. */
+  List<String> downByHand() {
+    return tags.services().stream()
+        .filter(service -> service.down() && downReason(service).equals(BY_HAND))
+        .map(ServiceRegistration::toString)
+        .toList();
+  }
+
+  /** Returns the drained services that only the tags of the Serf agent name, with the reason. */
+  Map<String, String> drainedWithoutChecks() {
+    Set<String> known = new HashSet<>();
+    registrations.all().forEach(one -> known.add(one.place()));
+    Map<String, String> found = new LinkedHashMap<>();
+    for (ServiceRegistration service : tags.services()) {
+      if (ManagedTags.entries(service).stream().noneMatch(known::contains)) {
+        drains.of(service).ifPresent(drain -> found.put(service.toString(), drain.toString()));
+      }
+    }
+    return found;
+  }
+}

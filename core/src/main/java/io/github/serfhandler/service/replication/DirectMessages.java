@@ -1,0 +1,681 @@
+package io.github.serfhandler.service.replication;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.client.AgentStats;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryEnd;
+import io.github.serfhandler.client.QueryOutcome;
+import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.util.WorkerThread;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends messages straight to the Serf agents of members, which pass them to their event streams
+ * within milliseconds. Thread-safe.
+ *
+ * <p>A message is a Serf query that members do not pass on ({@link SerfMessage}), encrypted with
+ * the primary key of the local agent ({@link SerfKey}). When that key changes, nothing is sent
+ * until the new key is known.
+ *
+ * <p>Serf does not promise this interface. A self-test therefore sends a message to the local agent
+ * and expects it on the event stream, before any message is sent to others, and again from time to
+ * time while messages are sent. A script in Serf's {@code event_handlers} blocks that stream. So if
+ * the agent still answers a ping, and has scripts or has passed the test before, it is considered
+ * busy: sending continues, and {@link #hasFailed} stays false.
+ */
+public final class DirectMessages implements RecordExchange.Sender, AutoCloseable {
+  /** The name of the queries. */
+  public static final String NAME = "node_record";
+
+  /** How a test begins; no deflated text begins like this. */
+  private static final byte[] TEST = "node_test ".getBytes(UTF_8);
+
+  private static final Duration TEST_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration TEST_INTERVAL = Duration.ofSeconds(30);
+
+  /** So many tests fail before messages that worked count as failed: an agent may be busy. */
+  private static final int MAX_FAILURES = 3;
+
+  /** After this many unanswered tests over UDP, tests also use TCP. */
+  private static final int UDP_TESTS = 2;
+
+  /** How long tests have to fail, counted from the first failure, until {@link #hasFailed}. */
+  private static final Duration PATIENCE = Duration.ofMinutes(5);
+
+  private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
+  private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
+
+  /** The longest delay, for each member, before a query that moves the clocks. */
+  private static final Duration CLOCK_DELAY_PER_MEMBER = Duration.ofMillis(300);
+
+  /** The longest delay, for each member, before the keys are listed. */
+  private static final Duration KEY_DELAY_PER_MEMBER = Duration.ofMillis(20);
+
+  /** Other nodes wait about 15 seconds for a response from a node that has started. */
+  private static final Duration MAX_KEY_DELAY = Duration.ofSeconds(5);
+
+  /**
+   * Agents keep the IDs of all messages since the last ordinary query, and search them for each new
+   * one. So, on average, one node sends such a query after this number of messages.
+   */
+  private static final int MESSAGES_PER_QUERY = 1000;
+
+  /** How long the Lamport time of the agent is used. Members accept what is 512 steps behind. */
+  private static final Duration TIME_AGE = Duration.ofSeconds(1);
+
+  /** Half of these steps: others may have seen queries that this agent has not. */
+  private static final int MAX_BEHIND = 256;
+
+  /** For so long, the same payload is the same query, which agents drop if they have got it. */
+  private static final Duration REPEAT_TIME = Duration.ofMillis(500);
+
+  /** A message, sent first at this {@link System#nanoTime}. */
+  private record Sent(Payload payload, Payload query, long time) {}
+
+  private final SerfClient client;
+  private final SerfKey serfKey;
+  private final LongSupplier failureClock;
+  private final Logger log;
+  private final MemberPorts ports;
+  private final int maxPacket = SerfMessage.maxPayload(NAME);
+  private final byte[] test = (new String(TEST, UTF_8) + UUID.randomUUID()).getBytes(UTF_8);
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private final WorkerThread worker = new WorkerThread();
+
+  // Confined to the worker.
+  private final Backoff pause = new Backoff(FIRST_PAUSE, MAX_PAUSE);
+  private final ClusterQueryTimer keyQuery = new ClusterQueryTimer();
+  private final ClusterQueryTimer clockQuery = new ClusterQueryTimer();
+
+  /** Whether a test has returned on this connection. */
+  private boolean hasPassed;
+
+  /** When the first test since the last success was sent; null if none was. */
+  private @Nullable Long firstTestAt;
+
+  /** Tests sent since the last success. */
+  private int testsSent;
+
+  /** Whether a change of this node is waiting for a new key. */
+  private final AtomicBoolean isKeyUrgent = new AtomicBoolean();
+
+  /** Whether no test of this connection has begun. */
+  private final AtomicBoolean isNew = new AtomicBoolean();
+
+  /** Tests that have failed since the last success. */
+  private final AtomicInteger failures = new AtomicInteger();
+
+  /** How many messages may arrive until this node sends an ordinary query. */
+  private final AtomicInteger untilQuery = new AtomicInteger(MESSAGES_PER_QUERY);
+
+  private final AtomicBoolean works = new AtomicBoolean();
+
+  /** Since when tests fail although the agent is neither busy nor unavailable; else null. */
+  private volatile @Nullable Long failingSince;
+
+  /** Whether the last test was held up at an agent that has scripts. */
+  private volatile boolean isRunningScript;
+
+  /** Why the last test has failed. */
+  private volatile String reason = "";
+
+  /** Where the local agent listens, and whether it encrypts. */
+  private record LocalPort(InetSocketAddress address, boolean isEncrypted) {}
+
+  /** Null before the first test. */
+  private volatile @Nullable LocalPort local;
+
+  /** When the next test is due, as of {@link System#nanoTime}; null for none. */
+  @GuardedBy("this")
+  private @Nullable Long due;
+
+  /** When a test came back; null before the first time. */
+  @GuardedBy("this")
+  private @Nullable Long returned;
+
+  @GuardedBy("this")
+  private @Nullable Sent last;
+
+  /** The Lamport time for messages, -1 if it is not known. */
+  @GuardedBy("this")
+  private long time = -1;
+
+  @GuardedBy("this")
+  private long timeRead;
+
+  /**
+   * Creates it; it works soon after {@link #connected}.
+   *
+   * @param client the agent; the caller closes it after this
+   * @param serfKey may already know the key, as after a reload
+   */
+  public DirectMessages(SerfClient client, SerfKey serfKey, Logger log) {
+    this(client, serfKey, log, System::nanoTime);
+  }
+
+  DirectMessages(SerfClient client, SerfKey serfKey, Logger log, LongSupplier failureClock) {
+    this.client = client;
+    this.serfKey = serfKey;
+    this.failureClock = failureClock;
+    this.log = log;
+    this.ports = new MemberPorts(log);
+    worker.start("direct-messages", this::work, log);
+  }
+
+  /** Tests the agent; to be called whenever its events begin to arrive. */
+  public void connected() {
+    synchronized (this) {
+      time = -1;
+    }
+    isNew.set(true);
+    testSoon();
+  }
+
+  private void testSoon() {
+    synchronized (this) {
+      due = System.nanoTime();
+    }
+    worker.signal();
+  }
+
+  @Override
+  public int maxPacket() {
+    return maxPacket;
+  }
+
+  @Override
+  public boolean works() {
+    return works.get();
+  }
+
+  @Override
+  public boolean hasFailed() {
+    Long since = failingSince;
+    return !works() && since != null && failureClock.getAsLong() - since > PATIENCE.toNanos();
+  }
+
+  @Override
+  public boolean isBlockedByScript() {
+    return isRunningScript;
+  }
+
+  /** Runs an action when {@link #works} has changed. The action must not wait. */
+  public void onChange(Runnable listener) {
+    listeners.add(listener);
+  }
+
+  /** Returns why messages fail or are delayed; empty until several tests have failed. */
+  public List<Problem> problems() {
+    if (failures.get() < MAX_FAILURES) {
+      return List.of();
+    } else if (isRunningScript) {
+      return List.of(
+          Problem.warning(Kind.AGENT, "service changes from other nodes are delayed")
+              .because(
+                  "the Serf agent delivers no events while a script in its event_handlers runs")
+              .fix("move the script to handlers.scripts"));
+    }
+    return works() || reason.isEmpty()
+        ? List.of()
+        : List.of(
+            Problem.warning(
+                    Kind.AGENT, "changes of services take longer: direct messages do not work")
+                .because(reason + "; nodes may know only the services that fit in the Serf tags")
+                .fix(
+                    "allow TCP and UDP from this machine to its own Serf port, and check: serf keys -list"));
+  }
+
+  /**
+   * Sends a payload to members: as one packet each, or over a connection if it is longer. Never
+   * waits for a member, and does not tell whether it arrives. Without effect unless these messages
+   * work. If the same payload is sent again within half a second, only those get it who have missed
+   * it.
+   */
+  @Override
+  public void send(Collection<Member> members, byte[] payload) {
+    send(members, payload, /* overTcp= */ false);
+  }
+
+  @Override
+  public void sendOverTcp(Collection<Member> members, byte[] payload) {
+    send(members, payload, /* overTcp= */ true);
+  }
+
+  private void send(Collection<Member> members, byte[] payload, boolean overTcp) {
+    if (!works() || members.isEmpty()) {
+      return;
+    }
+    long now = System.nanoTime();
+    Payload content = Payload.of(payload);
+    Sent message;
+    synchronized (this) {
+      message = last;
+    }
+    if (message == null
+        || now - message.time > REPEAT_TIME.toNanos()
+        || !message.payload.equals(content)) {
+      message = new Sent(content, Payload.of(query(payload)), now);
+    }
+    transmit(addresses(members), message.query.bytes(), overTcp);
+    boolean isTestDue;
+    synchronized (this) {
+      last = message;
+      isTestDue =
+          due == null
+              && (returned == null || System.nanoTime() - returned > TEST_INTERVAL.toNanos());
+    }
+    if (isTestDue) {
+      testSoon();
+    }
+  }
+
+  /**
+   * The same with the last Lamport time that is known, however old: to ask the agent first would
+   * take as long as the way to the members. If the time has moved on, the repetition is a new
+   * query.
+   */
+  @Override
+  public void sendFirst(Collection<Member> members, byte[] payload) {
+    long known;
+    synchronized (this) {
+      known = time;
+    }
+    if (works() && !members.isEmpty() && known >= 0) {
+      byte[] query = SerfMessage.query(NAME, payload, known);
+      isKeyUrgent.set(true); // Before the worker can find that the key has changed.
+      transmit(addresses(members), query, /* overTcp= */ false);
+      isKeyUrgent.set(!works());
+      long behind = lamportTime() - known;
+      synchronized (this) {
+        last =
+            behind == 0
+                ? new Sent(Payload.of(payload), Payload.of(query), System.nanoTime())
+                : null;
+      }
+      if (behind >= 0 && behind < MAX_BEHIND) {
+        return;
+      }
+    }
+    send(members, payload);
+  }
+
+  private static Optional<InetSocketAddress> address(Member member) {
+    InetAddress address = member.addr();
+    return Addresses.isUsable(address) && member.port() != 0
+        ? Optional.of(new InetSocketAddress(address, member.port()))
+        : Optional.empty();
+  }
+
+  /** Returns the query with a payload; empty if the agent does not tell its time. */
+  private byte[] query(byte[] payload) {
+    long now = lamportTime();
+    return now < 0 ? new byte[0] : SerfMessage.query(NAME, payload, now);
+  }
+
+  /** Passes a user event on to members, whose agents drop it if they have got it before. */
+  public void passOn(Collection<Member> members, UserEvent event) {
+    if (works() && !members.isEmpty()) {
+      transmit(addresses(members), SerfMessage.userEvent(event), /* overTcp= */ false);
+    }
+  }
+
+  private static List<InetSocketAddress> addresses(Collection<Member> members) {
+    return members.stream().flatMap(member -> address(member).stream()).toList();
+  }
+
+  private void transmit(List<InetSocketAddress> to, byte[] message, boolean overTcp) {
+    byte[] key = message.length == 0 ? null : currentKey().orElse(null);
+    if (key == null) {
+      return;
+    }
+    byte[] packet = SerfMessage.packet(message, key);
+    if (overTcp || packet.length > SerfMessage.MAX_PACKET) {
+      to.forEach(address -> ports.stream(address, message, this::currentKey));
+    } else {
+      to.forEach(address -> ports.packet(address, packet));
+    }
+  }
+
+  /**
+   * Returns the key to send with, which has no bytes if the cluster is not encrypted. If the key
+   * cannot be confirmed, returns none, and suspends sending until the worker has found the key.
+   */
+  private Optional<byte[]> currentKey() {
+    LocalPort port = local;
+    Optional<byte[]> key = Optional.empty();
+    try {
+      if (port != null) {
+        key = port.isEncrypted ? serfKey.primary(port.address) : Optional.of(new byte[0]);
+      }
+    } catch (IOException e) {
+      log.log(Level.DEBUG, "cannot confirm Serf's primary key: " + e.getMessage());
+    }
+    if (key.isEmpty() && change(false)) {
+      testSoon();
+    }
+    return key;
+  }
+
+  /**
+   * Returns the time of the last query that the agent has seen; -1 if it is not known. A later time
+   * would move the clocks of the members, and they ignore queries that are far behind.
+   */
+  private long lamportTime() {
+    synchronized (this) {
+      long now = System.nanoTime();
+      if (time >= 0 && now - timeRead < TIME_AGE.toNanos()) {
+        return time;
+      }
+      timeRead = now; // Others do not wait for an agent that hangs.
+    }
+    try {
+      long read = client.stats().queryTime() - 1;
+      synchronized (this) {
+        time = read;
+      }
+    } catch (SerfException e) {
+      log.log(Level.DEBUG, "cannot read the time of the Serf agent: " + e.getMessage());
+    }
+    synchronized (this) {
+      return time;
+    }
+  }
+
+  /** Takes the payload of a query that has arrived, and returns false for a test of this class. */
+  public boolean received(byte[] payload) {
+    if (!Arrays.equals(payload, 0, Math.min(payload.length, TEST.length), TEST, 0, TEST.length)) {
+      if (untilQuery.decrementAndGet() == 0) {
+        testSoon();
+      }
+      return true;
+    }
+    if (Arrays.equals(payload, test)) {
+      synchronized (this) {
+        returned = System.nanoTime();
+        notifyAll();
+      }
+      if (failures.get() > 0) {
+        testSoon(); // The test was only late.
+      }
+    }
+    return false;
+  }
+
+  /** Tests the messages when that is due, and returns the nanoseconds until the next time. */
+  private long work() throws InterruptedException {
+    synchronized (this) {
+      if (due == null) {
+        return WorkerThread.NEVER;
+      }
+      long left = due - System.nanoTime();
+      if (left > 0) {
+        return left;
+      }
+      due = null;
+    }
+    Duration next = worker.interruptibly(this::test);
+    synchronized (this) {
+      if (!next.isZero() && due == null) {
+        due = System.nanoTime() + next.toNanos();
+      }
+    }
+    return 0;
+  }
+
+  /** Returns the pause until the next test; zero if this one has succeeded. */
+  private Duration test() throws InterruptedException {
+    if (isNew.getAndSet(false)) {
+      reset();
+      keyQuery.reset();
+      hasPassed = false;
+    }
+    Outcome outcome;
+    try {
+      outcome = test(client.stats());
+    } catch (SerfException e) {
+      reason = ""; // An unavailable agent is reported elsewhere.
+      log.log(Level.DEBUG, "cannot test direct messages: " + e.getMessage());
+      outcome = Outcome.UNAVAILABLE;
+    }
+    if (outcome == Outcome.PASSED) {
+      reset();
+      hasPassed = true;
+      change(true);
+      return Duration.ZERO;
+    }
+    long now = System.nanoTime();
+    if (outcome == Outcome.WAITING_FOR_KEY) {
+      return Duration.ofNanos(Math.max(1, keyQuery.dueIn(now)));
+    }
+    isRunningScript = outcome == Outcome.RUNNING_SCRIPT;
+    if (outcome != Outcome.FAILED) {
+      failingSince = null;
+    } else if (failingSince == null) {
+      failingSince = failureClock.getAsLong();
+    }
+    boolean isBusy = outcome == Outcome.BUSY || outcome == Outcome.RUNNING_SCRIPT;
+    if (failures.incrementAndGet() >= MAX_FAILURES || isBusy) {
+      change(isBusy);
+    }
+    long next = pause.next().toNanos();
+    for (ClusterQueryTimer query : List.of(keyQuery, clockQuery)) {
+      long left = query.dueIn(now);
+      next = left > 0 ? Math.min(next, left) : next;
+    }
+    return Duration.ofNanos(next);
+  }
+
+  private enum Outcome {
+    PASSED,
+    /** The keys will be listed after a random delay. */
+    WAITING_FOR_KEY,
+    /** The agent has passed before and answers a ping, but its events do not arrive. */
+    BUSY,
+    /** The agent has scripts and answers a ping, but its events do not arrive. */
+    RUNNING_SCRIPT,
+    /** The agent does not answer RPC requests. */
+    UNAVAILABLE,
+    FAILED
+  }
+
+  private Outcome test(AgentStats agent) throws InterruptedException {
+    long members = Math.min(Math.max(1, agent.members()), 1_000_000);
+    if (untilQuery.get() <= 0) {
+      int all = (int) members * MESSAGES_PER_QUERY; // Each node counts.
+      untilQuery.set(all / 2 + ThreadLocalRandom.current().nextInt(all));
+      moveClocks(agent.agentName());
+    }
+    InetSocketAddress port = localAddress(agent.agentName()).orElse(null);
+    if (port == null) {
+      reason = "Serf reports no address for this node";
+      return Outcome.FAILED;
+    }
+    local = new LocalPort(port, agent.encrypted());
+    String where = "port " + port.getPort() + " of " + port.getHostString();
+    try {
+      if (!agent.encrypted()) {
+        serfKey.offer(List.of());
+      } else if (!findKey(port, members)) {
+        reason = "the Serf agent does not list its primary key";
+        change(false);
+        return keyQuery.isDelayingFirst() ? Outcome.WAITING_FOR_KEY : Outcome.FAILED;
+      }
+      keyQuery.reset();
+      isKeyUrgent.set(false);
+      if (hasPassed || isRunningScript) {
+        change(true); // A new key needs no test before it is used.
+      }
+      if (isReturned(port) || (moveClocksIfDue(agent, members) && isReturned(port))) {
+        return Outcome.PASSED;
+      }
+      if (!agent.encrypted()) { // Otherwise, findKey has pinged the agent.
+        byte[] unused = MemberPorts.ping(port, new byte[0]);
+      }
+    } catch (IOException e) {
+      reason = "cannot ping the Serf agent at TCP " + where + ": " + e.getMessage();
+      return Outcome.FAILED;
+    }
+    reason = "the Serf agent does not deliver a test message sent to " + where;
+    if (!agent.section("event_handlers").isEmpty()) {
+      return Outcome.RUNNING_SCRIPT;
+    }
+    return hasPassed ? Outcome.BUSY : Outcome.FAILED;
+  }
+
+  private void reset() {
+    failures.set(0);
+    failingSince = null;
+    isRunningScript = false;
+    firstTestAt = null;
+    testsSent = 0;
+    pause.reset();
+    clockQuery.reset();
+  }
+
+  /** Sets whether messages work, and returns whether that is a change. */
+  @CanIgnoreReturnValue
+  private boolean change(boolean now) {
+    if (works.getAndSet(now) == now) {
+      return false;
+    }
+    log.log(Level.DEBUG, "direct messages " + (now ? "work" : "are suspended"));
+    listeners.forEach(Runnable::run);
+    return true;
+  }
+
+  /** Returns whether the primary key is known. If it is not, lists the keys when that is due. */
+  private boolean findKey(InetSocketAddress port, long members) throws IOException {
+    if (serfKey.primary(port).isPresent()) {
+      return true;
+    }
+    Duration delay = KEY_DELAY_PER_MEMBER.multipliedBy(isKeyUrgent.get() ? 0 : members);
+    if (!keyQuery.tryStart(
+        System.nanoTime(), delay.compareTo(MAX_KEY_DELAY) < 0 ? delay : MAX_KEY_DELAY)) {
+      return false;
+    }
+    // Not with the caller's client: this may take seconds, and tags use the same connection.
+    try (SerfClient own = SerfClient.open(client.options())) {
+      serfKey.offer(SerfKey.list(own));
+    } catch (SerfException e) {
+      log.log(Level.DEBUG, "cannot list Serf's keys: " + e.getMessage());
+    }
+    return serfKey.primary(port).isPresent();
+  }
+
+  /**
+   * Moves the clocks if that is due, and returns whether it was. An agent that has started from a
+   * snapshot ignores messages that are not newer than the snapshot, until any node sends an
+   * ordinary query.
+   */
+  private boolean moveClocksIfDue(AgentStats agent, long members) {
+    if (!clockQuery.tryStart(System.nanoTime(), CLOCK_DELAY_PER_MEMBER.multipliedBy(members))) {
+      return false;
+    }
+    moveClocks(agent.agentName());
+    return true;
+  }
+
+  /** Sends an ordinary query, which moves the clocks of all members, to this node alone. */
+  private void moveClocks(String self) {
+    QueryOutcome unused =
+        client.query(
+            QueryRequest.builder(NAME)
+                .payload(Payload.of(TEST))
+                .filterNodes(List.of(self))
+                .timeout(Duration.ofMillis(10))
+                .end(QueryEnd.TIMEOUT)
+                .build());
+  }
+
+  private Optional<InetSocketAddress> localAddress(String self) {
+    return client.members().stream()
+        .filter(member -> member.name().equals(self))
+        .findFirst()
+        .flatMap(DirectMessages::address)
+        .map(this::onThisMachine);
+  }
+
+  /** Sends a test to the local agent, and returns whether it or an earlier one has returned. */
+  private boolean isReturned(InetSocketAddress port) throws InterruptedException {
+    long sent = System.nanoTime();
+    long first = firstTestAt == null ? sent : firstTestAt;
+    firstTestAt = first;
+    synchronized (this) {
+      if (returned != null && returned - first >= 0) {
+        return true;
+      }
+      time = -1; // The agent may have been restarted.
+    }
+    byte[] query = query(test);
+    transmit(List.of(port), query, /* overTcp= */ false);
+    if (testsSent++ >= UDP_TESTS) {
+      transmit(List.of(port), query, /* overTcp= */ true);
+    }
+    synchronized (this) {
+      while (returned == null || returned - first < 0) {
+        long left = sent + TEST_TIMEOUT.toNanos() - System.nanoTime();
+        if (left <= 0) {
+          return false;
+        }
+        TimeUnit.NANOSECONDS.timedWait(this, left);
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Returns where the own agent listens. Behind NAT, it announces an address that only others can
+   * reach; then it has a socket at this port, or at all addresses, as that of its RPC.
+   */
+  private InetSocketAddress onThisMachine(InetSocketAddress announced) {
+    try {
+      if (announced.getAddress().isLoopbackAddress()
+          || NetworkInterface.getByInetAddress(announced.getAddress()) != null) {
+        return announced;
+      }
+      Optional<InetAddress> bound = MemberPorts.boundAt(announced.getPort());
+      if (bound.isPresent()) {
+        return new InetSocketAddress(bound.get(), announced.getPort());
+      }
+    } catch (IOException e) {
+      log.log(Level.DEBUG, "cannot read the addresses of this machine: " + e.getMessage());
+    }
+    return new InetSocketAddress(client.options().address().getHostString(), announced.getPort());
+  }
+
+  /** Ends at once; long messages that wait for a connection are dropped. */
+  @Override
+  public void close() {
+    worker.close();
+    ports.close();
+  }
+}

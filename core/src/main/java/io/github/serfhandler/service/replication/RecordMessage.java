@@ -1,0 +1,78 @@
+package io.github.serfhandler.service.replication;
+
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.util.Arrays;
+import java.util.zip.DataFormatException;
+import java.util.zip.Deflater;
+import java.util.zip.Inflater;
+
+/** The content of a direct message: a JSON object, compressed by raw deflate. Stateless. */
+final class RecordMessage {
+  /** The largest record, with the names and marks around its texts. */
+  private static final int MAX_BYTES = NodeRecord.MAX_SIZE + (1 << 16);
+
+  private RecordMessage() {}
+
+  static byte[] write(JsonObject json) {
+    Deflater deflater = new Deflater(Deflater.BEST_COMPRESSION, /* nowrap= */ true);
+    try {
+      byte[] text = json.canonical();
+      deflater.setInput(text);
+      deflater.finish();
+      byte[] bytes = new byte[text.length + 64]; // Text never grows by more.
+      int length = deflater.deflate(bytes);
+      while (!deflater.finished()) {
+        bytes = Arrays.copyOf(bytes, 2 * bytes.length);
+        length += deflater.deflate(bytes, length, bytes.length - length);
+      }
+      return Arrays.copyOf(bytes, length);
+    } finally {
+      deflater.end();
+    }
+  }
+
+  /**
+   * Returns the text of what {@link #write} returned, or its first {@link #MAX_BYTES} bytes.
+   *
+   * @throws IllegalArgumentException if it is something else
+   */
+  static byte[] text(byte[] message) {
+    Inflater inflater = new Inflater(/* nowrap= */ true);
+    try {
+      inflater.setInput(message);
+      byte[] text = new byte[Math.min(MAX_BYTES, 8 * message.length + 64)];
+      int length = 0;
+      while (length < MAX_BYTES) {
+        if (length == text.length) {
+          text = Arrays.copyOf(text, Math.min(MAX_BYTES, 2 * text.length));
+        }
+        int read = inflater.inflate(text, length, text.length - length);
+        length += read;
+        if (inflater.finished()) {
+          return Arrays.copyOf(text, length);
+        } else if (read == 0) {
+          throw new IllegalArgumentException("a message that ends too early");
+        }
+      }
+      return text;
+    } catch (DataFormatException e) {
+      throw new IllegalArgumentException("a message that is not compressed: " + e.getMessage());
+    } finally {
+      inflater.end();
+    }
+  }
+
+  /**
+   * Reads such a text.
+   *
+   * @throws JsonException if it is something else, or longer than a record can be
+   */
+  static JsonObject read(byte[] text) {
+    if (text.length == MAX_BYTES) {
+      throw new IllegalArgumentException("a message of " + MAX_BYTES + " bytes or more");
+    }
+    return JsonValue.parse(text).asObject();
+  }
+}

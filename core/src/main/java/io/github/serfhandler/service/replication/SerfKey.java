@@ -1,0 +1,180 @@
+package io.github.serfhandler.service.replication;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.client.KeyResponse;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfKeyException;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The primary gossip encryption key of the local Serf agent. Thread-safe.
+ *
+ * <p>Serf's RPC lists the keys of the cluster, but does not say which one is primary, and reports
+ * no change. However, an agent encrypts everything that it sends with its primary key. So before
+ * the key is used, this class pings the local agent and checks which key decrypts the response.
+ * After {@code serf keys -use NEW}, for example, the old key fails that check and is forgotten, and
+ * the caller has to list the keys again.
+ *
+ * <p>The key is held only in memory, because applications mount the configuration directory.
+ */
+public final class SerfKey {
+  /** The file in which an earlier release stored the key. */
+  private static final String LEGACY_FILE = "serf-key.json";
+
+  /** A burst of messages shares one ping. */
+  private static final long CONFIRMED_NANOS = Duration.ofMillis(20).toNanos();
+
+  /** Bounds the work for a list of keys, to which any member can add. */
+  private static final int MAX_CANDIDATES = 1000;
+
+  /** Pings an agent. */
+  @FunctionalInterface
+  interface Ping {
+    /** Sends a ping that is encrypted with a key, and returns the response. */
+    byte[] send(InetSocketAddress agent, byte[] key) throws IOException;
+  }
+
+  private final Ping ping;
+  private final LongSupplier nanoTime;
+
+  /** The keys that may be primary, the most likely first. */
+  @GuardedBy("this")
+  private List<byte[]> candidates = List.of();
+
+  /** When the only candidate was confirmed; null if it is not confirmed. */
+  @GuardedBy("this")
+  private @Nullable Long confirmedAt;
+
+  /** A key file that could not be deleted. */
+  private volatile @Nullable Path leftover;
+
+  /** Creates an instance that knows no key yet. */
+  public SerfKey() {
+    this(MemberPorts::ping, System::nanoTime);
+  }
+
+  SerfKey(Ping ping, LongSupplier nanoTime) {
+    this.ping = ping;
+    this.nanoTime = nanoTime;
+  }
+
+  /** Moves the key that an earlier release stored in a configuration directory into memory. */
+  public void migrate(FileStore store, Path confDir, Logger log) {
+    Path path = confDir.resolve(StateFile.FOLDER).resolve(LEGACY_FILE);
+    leftover = null;
+    if (!Files.exists(path)) {
+      return;
+    }
+    StateFile file = new StateFile(store, confDir, LEGACY_FILE, log);
+    List<byte[]> saved =
+        file.read(List.of(), json -> List.of(decoded(json.required("key").asText())));
+    synchronized (this) {
+      if (candidates.isEmpty()) {
+        offer(saved);
+      }
+    }
+    file.remove();
+    if (Files.exists(path)) {
+      leftover = path;
+    } else {
+      log.log(
+          Level.INFO,
+          "deleted the copy of Serf's key in %s; if untrusted containers could read it, rotate the key"
+              .formatted(path));
+    }
+  }
+
+  /** Returns a warning while the key file of an earlier release still exists. */
+  public List<Problem> problems() {
+    Path path = leftover;
+    return path == null || !Files.exists(path)
+        ? List.of()
+        : List.of(
+            Problem.warning(Kind.MACHINE, "cannot delete the copy of Serf's key in " + path)
+                .because("containers that mount this directory may be able to read it")
+                .fix("delete the file; serf-handler no longer needs it"));
+  }
+
+  /**
+   * Returns the primary key of an agent; empty if it is not among the known keys.
+   *
+   * @param agent the Serf port of the local agent
+   * @throws IOException if the agent does not respond in time; the known keys are kept
+   */
+  synchronized Optional<byte[]> primary(InetSocketAddress agent) throws IOException {
+    long now = nanoTime.getAsLong();
+    if (!candidates.isEmpty() && (confirmedAt == null || now - confirmedAt > CONFIRMED_NANOS)) {
+      byte[] response = ping.send(agent, candidates.get(0));
+      candidates =
+          candidates.stream()
+              .filter(key -> SerfMessage.isEncryptedWith(response, key))
+              .limit(1)
+              .toList();
+      confirmedAt = now;
+    }
+    return candidates.stream().findFirst();
+  }
+
+  /** Replaces the known keys. None of them is used before {@link #primary} has confirmed it. */
+  synchronized void offer(List<byte[]> keys) {
+    candidates = keys;
+    confirmedAt = null;
+  }
+
+  /** Lists the keys of the cluster. This is a query that all members answer. */
+  static List<byte[]> list(SerfClient client) {
+    try {
+      return keys(client.listKeys());
+    } catch (SerfKeyException e) {
+      return keys(e.response()); // Some members did not respond.
+    }
+  }
+
+  /** Returns the valid keys of a response, starting with the one that most members have. */
+  static List<byte[]> keys(KeyResponse response) {
+    return response.keys().entrySet().stream()
+        .filter(entry -> isKey(entry.getKey()))
+        .sorted(Map.Entry.<String, Integer>comparingByValue().reversed())
+        .limit(MAX_CANDIDATES)
+        .map(entry -> decoded(entry.getKey()))
+        .toList();
+  }
+
+  private static boolean isKey(String text) {
+    try {
+      byte[] unused = decoded(text);
+      return true;
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
+  private static byte[] decoded(String text) {
+    byte[] key;
+    try {
+      key = Base64.getDecoder().decode(text);
+    } catch (IllegalArgumentException e) {
+      key = new byte[0]; // The message would have a part of the key.
+    }
+    if (key.length != 16 && key.length != 24 && key.length != 32) {
+      throw new IllegalArgumentException("it has no valid key");
+    }
+    return key;
+  }
+}

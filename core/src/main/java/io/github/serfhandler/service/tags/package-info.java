@@ -1,0 +1,5 @@
+/** The Serf tags in which a node announces its services. */
+@NullMarked
+package io.github.serfhandler.service.tags;
+
+import org.jspecify.annotations.NullMarked;

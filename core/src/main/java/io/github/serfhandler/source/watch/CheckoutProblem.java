@@ -1,0 +1,76 @@
+package io.github.serfhandler.source.watch;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.source.Checkout;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+
+/**
+ * Reports that a git checkout is out of date, once that has lasted for 5 minutes: a server of git
+ * may be restarted, and the next pull succeeds. Thread-safe.
+ */
+final class CheckoutProblem {
+  static final Duration PATIENCE = Duration.ofMinutes(5);
+
+  private final String source;
+  private final SourceLog log;
+
+  /** Returns the time in milliseconds since 1970. */
+  private final LongSupplier millis;
+
+  @GuardedBy("this")
+  private Optional<Checkout> last = Optional.empty();
+
+  /** Since when it has been out of date, in milliseconds since 1970; 0 if it is not. */
+  @GuardedBy("this")
+  private long since;
+
+  @GuardedBy("this")
+  private boolean isReported;
+
+  CheckoutProblem(String source, SourceLog log, LongSupplier millis) {
+    this.source = source;
+    this.log = log;
+    this.millis = millis;
+  }
+
+  /** Looks at the present state. */
+  synchronized void update(Checkout now) {
+    last = Optional.of(now);
+    if (now.problem().isEmpty()) {
+      if (isReported) {
+        log.log(Level.INFO, "up to date again, " + now);
+      }
+      since = 0;
+      isReported = false;
+      return;
+    }
+    since = since == 0 ? millis.getAsLong() : since;
+    if (!isReported && millis.getAsLong() - since >= PATIENCE.toMillis()) {
+      isReported = true;
+      log.log(Level.WARNING, "out of date: " + now.problem() + "; " + now.remedy());
+    }
+  }
+
+  /** Returns the last state; empty if the store is no checkout. */
+  synchronized Optional<Checkout> last() {
+    return last;
+  }
+
+  synchronized List<Problem> problems() {
+    if (!isReported) {
+      return List.of();
+    }
+    Checkout now = last.orElseThrow();
+    return List.of(
+        Problem.warning(Kind.CONFIG, source + " is out of date")
+            .because(now.problem())
+            .fix(now.remedy())
+            .found(since));
+  }
+}

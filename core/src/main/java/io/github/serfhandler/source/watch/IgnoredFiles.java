@@ -1,0 +1,95 @@
+package io.github.serfhandler.source.watch;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.source.SourceFeed;
+import io.github.serfhandler.util.Names;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The files of one listing that look like configuration but yield no key; see {@link
+ * SourceFeed#ignored}. Filled by one thread, and immutable after the listing.
+ */
+final class IgnoredFiles {
+  private static final int MAX_PATH = 200;
+  private static final int MAX_REASONS = 3;
+
+  /** The file of a key, or the template or encrypted form of such a file. */
+  private static final Pattern KEY_FILE =
+      Pattern.compile("(?i)(.+)\\.(?:json|ya?ml)(?:\\.(?:j2|c?tmpl|tpl|erb|gpg|age|enc))?");
+
+  /** The reasons by path. */
+  private final SortedMap<String, String> files = new TreeMap<>();
+
+  void add(String path, String reason) {
+    if (files.size() < SourceLog.MAX_SUBJECTS) {
+      files.put(path, reason);
+    }
+  }
+
+  /**
+   * Returns whether a key seems to have moved, as {@code shop/db} to {@code prod/shop/db.json} or
+   * {@code shop/db.json.gpg}.
+   */
+  boolean hasFileOf(Key key) {
+    for (String path : files.keySet()) {
+      List<String> names = List.of(path.split("/", -1));
+      Matcher file = KEY_FILE.matcher(names.get(names.size() - 1));
+      if (file.matches()
+          && file.group(1).equals(key.name())
+          && (names.size() == 1 || names.contains(key.product()))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the first paths with their reasons; empty if there are none. */
+  String describe() {
+    return describe(path -> true);
+  }
+
+  private String describe(Predicate<String> isWanted) {
+    Map<String, List<String>> paths = new LinkedHashMap<>();
+    files.forEach(
+        (path, reason) -> {
+          if (isWanted.test(path)) {
+            paths
+                .computeIfAbsent(reason, unused -> new ArrayList<>())
+                .add(SafeText.replace(SafeText.shorten(path, MAX_PATH), '?'));
+          }
+        });
+    List<String> texts = new ArrayList<>();
+    paths.forEach((reason, names) -> texts.add(Names.of(names) + ": " + reason));
+    return Names.of(texts, "; ", MAX_REASONS);
+  }
+
+  /**
+   * Returns a note for each of these products whose directory has such files. Other directories may
+   * belong to other programs.
+   */
+  List<Problem> problems(String source, Set<String> products) {
+    List<Problem> found = new ArrayList<>(0);
+    for (String product : products) {
+      String reason = describe(path -> path.startsWith(product + "/"));
+      if (!reason.isEmpty()) {
+        String text = source + " has files of " + product + " that yield no key";
+        found.add(
+            Problem.of(Problem.Severity.NOTE, Problem.Kind.CONFIG, text)
+                .because(reason)
+                .naming(product));
+      }
+    }
+    return found;
+  }
+}

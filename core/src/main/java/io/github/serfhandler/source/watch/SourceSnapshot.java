@@ -1,0 +1,297 @@
+package io.github.serfhandler.source.watch;
+
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KeyLimit;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.source.SourceListing;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys that a store had last, with what is known of their values. The keys are saved, so that
+ * deletions are noticed after a restart. Thread-safe.
+ *
+ * <p>A new or deleted key changes only a short file beside the one with all keys, which is written
+ * again after {@value #MAX_CHANGES} of them.
+ */
+final class SourceSnapshot {
+  /** Maximum number of keys in the file of the changes. */
+  static final int MAX_CHANGES = 256;
+
+  /** For a store whose name is not known. */
+  private static final String ANY_STORE = "any";
+
+  private static final int MAX_BYTES = 16 * 1024 * 1024;
+
+  private final String source;
+  private final FileStore store;
+  private final Path file;
+  private final Path changesFile;
+  private final int maxKeys;
+  private final Map<Key, SourceValue> values = new ConcurrentHashMap<>();
+
+  /** Missing keys that the nodes keep; none of them is in {@link #values}. */
+  private final Set<Key> retained = ConcurrentHashMap.newKeySet();
+
+  /** The last listing, with the revision of the newest change since. */
+  private SourceListing last = SourceListing.INCOMPLETE;
+
+  /** Keys that were added or removed since the file was written. */
+  private final Set<Key> changes = new HashSet<>();
+
+  /** The time of the file in milliseconds, which the changes name; 0 if there is no such file. */
+  private long generation;
+
+  /** Whether something is not saved yet. */
+  private boolean isChanged;
+
+  /** Whether the file itself has to be written. */
+  private boolean isFileOld = true;
+
+  SourceSnapshot(String source, FileStore store, Path file) {
+    this(source, store, file, KeyLimit.inMemory());
+  }
+
+  SourceSnapshot(String source, FileStore store, Path file, int maxKeys) {
+    this.source = source;
+    this.store = store;
+    this.file = file;
+    this.changesFile = file.resolveSibling(file.getFileName() + ".changes");
+    this.maxKeys = maxKeys;
+  }
+
+  /**
+   * Reads the file, if it is of this source.
+   *
+   * @return why it cannot be used; deletions since then are not noticed
+   */
+  synchronized Optional<String> load() {
+    try {
+      Optional<byte[]> bytes = store.read(file, MAX_BYTES);
+      if (bytes.isPresent()) {
+        JsonObject saved = JsonValue.parse(bytes.get()).asObject();
+        boolean isFirstFormat = saved.member("retained").isEmpty();
+        JsonObject object = isFirstFormat ? fromFirstFormat(saved) : saved;
+        if (object.required("source").asText().equals(source)) {
+          for (JsonValue name : object.required("keys").asArray()) {
+            values.put(Key.parse(name.asText()), SourceValue.UNKNOWN);
+          }
+          for (JsonValue name : object.required("retained").asArray()) {
+            retained.add(Key.parse(name.asText()));
+          }
+          long revision = object.required("revision").asLong();
+          last = new SourceListing(object.required("lineage").asText(), revision, true);
+          generation = object.member("generation").map(JsonValue::asLong).orElse(0L);
+          isFileOld = generation == 0; // Written by a version without a file of the changes.
+          loadChanges();
+          isChanged |= isFirstFormat;
+        }
+      }
+      return Optional.empty();
+    } catch (JsonException | StoreException | RejectedException e) {
+      values.clear();
+      retained.clear();
+      changes.clear();
+      isFileOld = true;
+      return Optional.of(
+          "the earlier keys of "
+              + source
+              + " are unknown: "
+              + file.getFileName()
+              + ": "
+              + e.getMessage());
+    }
+  }
+
+  /**
+   * Converts what the first format saved, of commit 67d2ff01. It named etcd's keys by a hash of the
+   * settings, and the store by a text in etcd, which is not read any more: only an older revision
+   * then shows that this is another store.
+   */
+  private JsonObject fromFirstFormat(JsonObject saved) {
+    JsonObject converted = saved.with("retained", JsonArray.of(List.of()));
+    boolean isEtcd = saved.required("source").asText().startsWith("etcd ");
+    return isEtcd && source.startsWith("etcd ")
+        ? converted.with("source", JsonValue.of(source)).with("lineage", JsonValue.of(ANY_STORE))
+        : converted;
+  }
+
+  private void loadChanges() {
+    Optional<byte[]> bytes = store.read(changesFile, MAX_BYTES);
+    JsonObject saved =
+        bytes.isPresent() ? JsonValue.parse(bytes.get()).asObject() : JsonObject.EMPTY;
+    if (saved.member("generation").map(JsonValue::asLong).equals(Optional.of(generation))) {
+      for (JsonValue name : saved.required("added").asArray()) {
+        put(Key.parse(name.asText()), SourceValue.UNKNOWN);
+      }
+      for (JsonValue name : saved.required("removed").asArray()) {
+        remove(Key.parse(name.asText()));
+      }
+      isChanged = false;
+    }
+  }
+
+  /**
+   * Saves the keys if some were added or removed.
+   *
+   * @throws StoreException if a file cannot be written
+   */
+  synchronized void save() {
+    if (!isChanged) {
+      return;
+    }
+    if (isFileOld || changes.size() > MAX_CHANGES) {
+      generation = Math.max(generation + 1, System.currentTimeMillis());
+      JsonObject all =
+          JsonObject.builder()
+              .put("source", source)
+              .put("generation", generation)
+              .put("lineage", last.store())
+              .put("revision", last.revision())
+              .put("keys", names(values.keySet()))
+              .put("retained", names(retained))
+              .build();
+      write(file, all);
+      changes.clear();
+      isFileOld = false;
+    } else {
+      write(
+          changesFile,
+          JsonObject.builder()
+              .put("generation", generation)
+              .put("added", names(changed(true)))
+              .put("removed", names(changed(false)))
+              .build());
+    }
+    isChanged = false;
+  }
+
+  private Set<Key> changed(boolean added) {
+    return changes.stream()
+        .filter(key -> values.containsKey(key) == added)
+        .collect(Collectors.toSet());
+  }
+
+  private void write(Path to, JsonObject saved) {
+    var unused = store.write(to, (saved.compact() + "\n").getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static JsonArray names(Set<Key> keys) {
+    return JsonArray.ofTexts(keys.stream().map(Key::toString).sorted().toList());
+  }
+
+  /** Returns whether the store was ever listed completely. */
+  synchronized boolean isListed() {
+    return last.complete();
+  }
+
+  /** Returns whether a listing is of another store than the last one, or of an older state. */
+  synchronized boolean isOfAnother(SourceListing listing) {
+    boolean isSame = last.store().equals(ANY_STORE) || last.store().equals(listing.store());
+    return last.complete() && !(isSame && listing.revision() >= last.revision());
+  }
+
+  /** Records a complete listing. */
+  synchronized void listed(SourceListing listing) {
+    if (!last.complete() || !listing.store().equals(last.store())) {
+      fileIsOld();
+    }
+    last = listing;
+  }
+
+  /** Records the revision of a change after the listing. */
+  synchronized void reached(long revision) {
+    if (revision > last.revision()) {
+      last = new SourceListing(last.store(), revision, last.complete());
+    }
+  }
+
+  synchronized long revision() {
+    return last.revision();
+  }
+
+  int size() {
+    return values.size();
+  }
+
+  Set<Key> keys() {
+    return Set.copyOf(values.keySet());
+  }
+
+  /** Returns the value in the store; null if the store does not have the key. */
+  @Nullable SourceValue value(Key key) {
+    return values.get(key);
+  }
+
+  /** Returns whether a key is known, or there is memory for another one. */
+  boolean hasRoom(Key key) {
+    return values.size() < maxKeys || values.containsKey(key);
+  }
+
+  synchronized void put(Key key, SourceValue value) {
+    if (values.put(key, value) == null) {
+      changed(key);
+    }
+    forgetRetained(key);
+  }
+
+  /** Adds a key whose value is unknown, unless it is known already. */
+  synchronized void addIfMissing(Key key) {
+    if (!values.containsKey(key)) {
+      put(key, SourceValue.UNKNOWN);
+    }
+  }
+
+  synchronized void remove(Key key) {
+    if (values.remove(key) != null) {
+      changed(key);
+    }
+    forgetRetained(key);
+  }
+
+  /** Records that the nodes keep a missing key, until the store has it again. */
+  synchronized void retain(Key key) {
+    remove(key);
+    retained.add(key);
+    fileIsOld();
+  }
+
+  private void forgetRetained(Key key) {
+    if (retained.remove(key)) {
+      fileIsOld();
+    }
+  }
+
+  private void changed(Key key) {
+    changes.add(key);
+    isChanged = true;
+  }
+
+  private void fileIsOld() {
+    isFileOld = true;
+    isChanged = true;
+  }
+
+  boolean isRetained(Key key) {
+    return retained.contains(key);
+  }
+
+  /** Returns the missing keys that the nodes keep. */
+  Set<Key> retained() {
+    return Set.copyOf(retained);
+  }
+}

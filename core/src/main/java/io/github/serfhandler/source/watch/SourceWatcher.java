@@ -1,0 +1,765 @@
+package io.github.serfhandler.source.watch;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.cluster.rollout.Rollout.End;
+import io.github.serfhandler.cluster.rollout.RolloutQueue;
+import io.github.serfhandler.config.Entry;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.UpdateResult;
+import io.github.serfhandler.config.UpdateResult.Result;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.publish.Broadcaster;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.source.Checkout;
+import io.github.serfhandler.source.ConfigSource;
+import io.github.serfhandler.source.DeletePolicy;
+import io.github.serfhandler.source.SourceEntry;
+import io.github.serfhandler.source.SourceException;
+import io.github.serfhandler.source.SourceFeed;
+import io.github.serfhandler.source.SourceListing;
+import io.github.serfhandler.source.watch.SourceComparison.Decision;
+import io.github.serfhandler.source.watch.SourceComparison.Outcome;
+import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * Follows one store: has a {@link SourceComparison} decide about what it reports, and publishes the
+ * differences.
+ *
+ * <p>{@link #run} has a thread of its own, {@link #recheck} is called by the thread that publishes,
+ * {@link #changed} by any.
+ */
+final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
+  /** More changes of one listing are not sent: the other nodes find them by comparing copies. */
+  static final int MAX_SENT_OF_LISTING = 100;
+
+  /** More changes of one listing are only logged at level debug. */
+  private static final int MAX_LOGGED_OF_LISTING = 10;
+
+  /** A listing that finds no changes takes at most one in so many parts of the time. */
+  private static final int LISTING_SHARE = 10;
+
+  private static final Duration MAX_RETRY_PAUSE = Duration.ofSeconds(10);
+
+  /** Until a rejected value is tried again: a rule may have failed for another reason. */
+  private static final Duration REJECTED_PAUSE = Duration.ofMinutes(5);
+
+  /** The same after another key was published, which the rule may need. */
+  private static final Duration REJECTED_PAUSE_AFTER_CHANGE = Duration.ofSeconds(1);
+
+  /** Until a value is compared again that another node brings to the nodes in turns. */
+  private static final Duration BUSY_PAUSE = Duration.ofSeconds(20);
+
+  /** Until a value is tried again that some nodes did not accept, or that were missing. */
+  private static final Duration MISSING_PAUSE = Duration.ofMinutes(1);
+
+  private static final String FOLLOWING = "following";
+
+  private final ConfigSource source;
+  private final SourceSnapshot snapshot;
+  private final Replica replica;
+  private final Broadcaster broadcaster;
+  private final WorkerThread worker;
+  private final Sources.PublishSettings settings;
+  private final List<SourceWatcher> preferred;
+
+  /** The followers of stores whose values count once this one does not have a key any more. */
+  private final List<SourceWatcher> others = new CopyOnWriteArrayList<>();
+
+  private final LongSupplier nanoTime;
+  private final SourceLog log;
+  private final CheckoutProblem checkout;
+
+  /** What happened since the start, by the names in the status file. */
+  private final Map<String, Long> counters =
+      new ConcurrentHashMap<>(
+          Map.of(
+              "published", 0L,
+              "unchanged", 0L,
+              "lifted", 0L,
+              "deleted", 0L,
+              "deletesIgnored", 0L,
+              "skipped", 0L,
+              "listings", 0L,
+              "failures", 0L));
+
+  private final AtomicLong sent = new AtomicLong();
+
+  private final SourceComparison comparison;
+  private final Rechecks rechecks;
+
+  private final CountDownLatch closing = new CountDownLatch(1);
+
+  /** Why the store cannot be followed, since it last could. */
+  private final Set<String> failures = new HashSet<>();
+
+  /** As {@link SourceStatus#state}. */
+  private volatile String state = "starting";
+
+  /** The files of the last listing that yield no key. */
+  private volatile IgnoredFiles ignored = new IgnoredFiles();
+
+  /** Whether the store reports its changes now. */
+  private volatile boolean isWatching;
+
+  /** When it was last read, in milliseconds since 1970. */
+  private volatile long lastSuccess;
+
+  /**
+   * Creates a follower that is started with {@link #run}.
+   *
+   * @param worker calls {@link #recheck} when it is signalled
+   * @param preferred the followers of other stores, whose values count for keys that both have
+   */
+  SourceWatcher(
+      ConfigSource source,
+      SourceSnapshot snapshot,
+      Replica replica,
+      Broadcaster broadcaster,
+      WorkerThread worker,
+      Sources.PublishSettings settings,
+      List<SourceWatcher> preferred,
+      LongSupplier nanoTime,
+      Logger log) {
+    this.source = source;
+    this.snapshot = snapshot;
+    this.replica = replica;
+    this.broadcaster = broadcaster;
+    this.worker = worker;
+    this.settings = settings;
+    this.preferred = List.copyOf(preferred);
+    this.nanoTime = nanoTime;
+    this.log = new SourceLog(source.name(), log);
+    this.checkout = new CheckoutProblem(source.name(), this.log, System::currentTimeMillis);
+    this.comparison = new SourceComparison(source, snapshot, replica, broadcaster, settings);
+    this.rechecks = new Rechecks(nanoTime);
+    snapshot.keys().forEach(key -> replica.keep(key.product()));
+    snapshot.retained().forEach(key -> replica.keep(key.product()));
+    preferred.forEach(first -> first.others.add(this));
+  }
+
+  /** Follows the source until it is closed. */
+  void run() {
+    Backoff retries = new Backoff(Duration.ofMillis(400), MAX_RETRY_PAUSE);
+    try {
+      while (closing.getCount() > 0) {
+        long begin = System.nanoTime();
+        Duration pause;
+        try {
+          pause = follow();
+          retries.reset();
+        } catch (SourceException | RuntimeException | Error e) {
+          if (closing.getCount() > 0) {
+            failed(e);
+          }
+          if (System.nanoTime() - begin > MAX_RETRY_PAUSE.toNanos()) {
+            retries.reset();
+          }
+          pause = retries.nextWithJitter();
+        }
+        boolean unused = closing.await(pause.toNanos(), TimeUnit.NANOSECONDS);
+      }
+    } catch (InterruptedException e) {
+      return; // The process ends.
+    }
+  }
+
+  /** Ends {@link #run} soon. */
+  void close() {
+    closing.countDown();
+    source.close();
+  }
+
+  /**
+   * Lists the store and follows its changes for as long as it reports them.
+   *
+   * @return the pause before the next listing
+   */
+  Duration follow() throws SourceException, InterruptedException {
+    useClassLoaderOfSource();
+    long begin = nanoTime.getAsLong();
+    if (!isFollowing()) {
+      rechecks.hurry(); // What was waiting for the store is compared after the listing.
+    }
+    Feed feed = new Feed(true);
+    SourceListing listing = source.list(feed);
+    end(listing, feed);
+    long end = nanoTime.getAsLong();
+    isWatching = true;
+    try {
+      source.watch(listing, changes());
+    } finally {
+      lastSuccess = System.currentTimeMillis();
+      isWatching = false;
+    }
+    long watched = nanoTime.getAsLong() - end;
+    Duration rest = Duration.ofNanos((end - begin) * LISTING_SHARE - watched);
+    boolean isLong = feed.changed == 0 && rest.compareTo(source.interval()) > 0;
+    return isLong ? rest : source.interval();
+  }
+
+  /** Returns whether the last listing still counts. */
+  private boolean isFollowing() {
+    return state.equals(FOLLOWING);
+  }
+
+  /** Libraries in a user's jar look for their classes in the loader of the thread. */
+  private void useClassLoaderOfSource() {
+    Thread.currentThread().setContextClassLoader(source.getClass().getClassLoader());
+  }
+
+  /** Returns what receives the changes after a listing. */
+  SourceFeed changes() {
+    return new Feed(false);
+  }
+
+  void failed(Throwable failure) {
+    String reason = String.valueOf(failure.getMessage());
+    if (!(failure instanceof SourceException)) {
+      reason = "internal error " + failure;
+      log.error(reason, failure);
+    }
+    state = Sources.FAILING + reason;
+    count("failures");
+    log.log(failures.add(reason) ? Level.WARNING : Level.DEBUG, reason + "; trying again");
+  }
+
+  /** Receives a listing, or the changes after one. Confined to the thread of the source. */
+  private final class Feed implements SourceFeed {
+    private final boolean listing;
+
+    /** Whether the store was not followed before. */
+    private final boolean isFirst;
+
+    private final Set<Key> present = new HashSet<>();
+    private final Set<String> skipped = new HashSet<>();
+    private final IgnoredFiles ignoredFiles = new IgnoredFiles();
+    private int changed;
+
+    Feed(boolean listing) {
+      this.listing = listing;
+      this.isFirst = listing && !snapshot.isListed();
+    }
+
+    @Override
+    public void found(List<SourceEntry> entries) throws InterruptedException {
+      Map<Key, SourceEntry> last = new LinkedHashMap<>();
+      for (SourceEntry entry : entries) {
+        if (entry.isDeletion() || snapshot.hasRoom(entry.key())) {
+          last.put(entry.key(), entry);
+          if (!entry.isDeletion()) {
+            log.resolved(SourceLog.EMPTY); // A store that reports its changes is seldom listed.
+          }
+        } else if (log.problem(
+            "limit",
+            "the store has more than %d keys, the maximum for the memory of this process; new ones are left out. Follow fewer keys, or give it more memory (SERF_HANDLER_HEAP)"
+                .formatted(snapshot.size()))) {
+          count("skipped");
+        }
+      }
+      if (listing) {
+        present.addAll(last.keySet());
+      } else {
+        last.values().stream()
+            .filter(entry -> !entry.isDeletion())
+            .forEach(entry -> snapshot.addIfMissing(entry.key())); // A rename loses no key.
+        Set<Key> deleted =
+            last.values().stream()
+                .filter(entry -> entry.isDeletion() && snapshot.value(entry.key()) != null)
+                .map(SourceEntry::key)
+                .collect(Collectors.toSet());
+        last.keySet().removeAll(retainLost(deleted));
+      }
+      compare(last.values(), this);
+    }
+
+    @Override
+    public void present(Key key) {
+      if (listing) {
+        present.add(key);
+      }
+      snapshot.addIfMissing(key);
+    }
+
+    @Override
+    public void unusable(Key key, String reason) {
+      present(key);
+      snapshot.put(key, SourceValue.UNKNOWN);
+      leftOut(key.toString(), reason, true);
+    }
+
+    @Override
+    public void unreadable(String product, String reason) {
+      snapshot.keys().stream().filter(key -> key.product().equals(product)).forEach(present::add);
+      leftOut(product, reason, true);
+    }
+
+    @Override
+    public void skipped(String name, String reason) {
+      leftOut(name, reason, false);
+    }
+
+    @Override
+    public void ignored(String path, String reason) {
+      ignoredFiles.add(path, reason);
+    }
+
+    private void leftOut(String name, String reason, boolean isProblem) {
+      if (skipped.size() < SourceLog.MAX_SUBJECTS) {
+        skipped.add(name);
+      }
+      if (log.skipped(name, reason, isProblem)) {
+        count("skipped");
+      }
+    }
+
+    @Override
+    public void hint(String text) {
+      log.hint(SafeText.replace(text, '?'));
+    }
+
+    @Override
+    public void checkout(Checkout now) {
+      checkout.update(now);
+    }
+
+    /** Returns a level for the log, or debug after many changes. */
+    private Level level(Level level) {
+      return listing && changed > MAX_LOGGED_OF_LISTING ? Level.DEBUG : level;
+    }
+  }
+
+  private void end(SourceListing listing, Feed feed) throws InterruptedException {
+    ignored = feed.ignoredFiles;
+    if (listing.complete()) {
+      deleteMissing(listing, feed);
+      Set<String> names = new HashSet<>(feed.skipped);
+      feed.present.forEach(key -> names.add(key.toString()));
+      log.retain(names::contains);
+      snapshot.listed(listing);
+    }
+    save();
+    if (!feed.present.isEmpty()) {
+      log.resolved(SourceLog.EMPTY);
+    } else if (!isFollowing() || listing.complete()) {
+      log.problem(SourceLog.EMPTY, "no configuration found; " + Sources.KEY_RULE);
+    }
+    if (!isFollowing() || feed.changed > 0) {
+      count("listings");
+      log.log(
+          Level.INFO, "following; " + keys(feed.present.size()) + ", " + feed.changed + " changed");
+    }
+    if (!isFollowing()) {
+      for (Key key : snapshot.retained()) { // Somebody may have deleted it before the start.
+        if (replica.store().newest(key).filter(Version::deleted).isPresent()) {
+          snapshot.remove(key);
+        }
+      }
+      state = FOLLOWING;
+      failures.clear();
+      worker.signal();
+    }
+  }
+
+  private void deleteMissing(SourceListing listing, Feed feed) throws InterruptedException {
+    Set<Key> missing = new HashSet<>(snapshot.keys());
+    missing.removeAll(feed.present);
+    if (snapshot.isOfAnother(listing)) {
+      log.log(
+          Level.WARNING,
+          "the store was rebuilt or is another one than before (revision %d after %d); versions continue above those of the nodes, and %s that it does not have stay"
+              .formatted(listing.revision(), snapshot.revision(), keys(missing.size())));
+      missing.forEach(snapshot::remove);
+      snapshot.retained().forEach(snapshot::remove);
+      return;
+    }
+    if (settings.deletes() == DeletePolicy.ALL) {
+      missing.addAll(snapshot.retained());
+    } else {
+      missing.removeAll(retainLost(missing));
+      missing.removeAll(retainMoved(missing, feed));
+    }
+    compare(
+        missing.stream().map(key -> SourceEntry.deleted(key, listing.revision())).toList(), feed);
+  }
+
+  /**
+   * With {@link DeletePolicy#ON}, retains and returns the missing keys that are probably not
+   * deleted but, for example, not mounted: all, if they are more than one and more than half of the
+   * keys; else those of a product that had more than two keys and misses more than half of them.
+   */
+  private Set<Key> retainLost(Set<Key> missing) {
+    if (settings.deletes() != DeletePolicy.ON || missing.size() < 2) {
+      return Set.of();
+    }
+    int before = snapshot.size();
+    boolean isMostOfAll = missing.size() * 2 > before;
+    Set<Key> lost = new HashSet<>();
+    for (List<Key> product :
+        snapshot.keys().stream().collect(Collectors.groupingBy(Key::product)).values()) {
+      List<Key> gone = product.stream().filter(missing::contains).toList();
+      if (isMostOfAll || (product.size() > 2 && gone.size() * 2 > product.size())) {
+        lost.addAll(gone);
+      }
+    }
+    if (!lost.isEmpty()) {
+      lost.forEach(snapshot::retain);
+      log.log(
+          Level.WARNING,
+          "%d of %d keys are gone at once; the nodes keep them. If that is intended, start once with --deletes=all, or use: serf-handler config delete"
+              .formatted(lost.size(), before));
+    }
+    return lost;
+  }
+
+  /**
+   * With {@link DeletePolicy#ON}, retains and returns the missing keys whose product has no key
+   * left, and whose file is now in a place where it is not read.
+   */
+  private Set<Key> retainMoved(Set<Key> missing, Feed feed) {
+    if (settings.deletes() != DeletePolicy.ON || missing.isEmpty()) {
+      return Set.of();
+    }
+    Set<String> products = feed.present.stream().map(Key::product).collect(Collectors.toSet());
+    Set<Key> moved =
+        missing.stream()
+            .filter(key -> !products.contains(key.product()) && feed.ignoredFiles.hasFileOf(key))
+            .collect(Collectors.toSet());
+    moved.forEach(snapshot::retain);
+    return moved;
+  }
+
+  private static String keys(int count) {
+    return count + (count == 1 ? " key" : " keys");
+  }
+
+  /** Publishes those of the entries that differ from the copy; each has another key. */
+  private synchronized void compare(Collection<SourceEntry> entries, Feed feed)
+      throws InterruptedException {
+    List<Update> updates = new ArrayList<>();
+    Set<Key> deleted = new HashSet<>();
+    for (SourceEntry entry : entries) {
+      Key key = entry.key();
+      snapshot.reached(entry.revision());
+      rechecks.remove(key);
+      if (!entry.isDeletion()) {
+        snapshot.addIfMissing(key);
+      }
+      Decision decision = decide(entry, feed);
+      carryOut(key, decision, feed);
+      if (decision.outcome() == Outcome.IN_TURNS) {
+        settings.rollouts().orElseThrow().add(decision.update().orElseThrow(), feed.isFirst, this);
+      } else {
+        decision.update().ifPresent(updates::add);
+        if (decision.isFinal() && !decision.isUpToOthers()) {
+          settings.rollouts().ifPresent(queue -> queue.remove(key));
+        }
+      }
+      if (entry.isDeletion() && decision.isFinal()) {
+        deleted.add(key);
+      }
+    }
+    // New keys are saved before they come into the copy, and deleted ones removed afterwards: so a
+    // crash in between loses no deletion.
+    if (!feed.listing) {
+      save();
+    }
+    deleted.removeAll(apply(updates, feed));
+    for (Key key : deleted) {
+      snapshot.remove(key);
+      log.resolved(key.toString());
+    }
+  }
+
+  private Decision decide(SourceEntry entry, Feed feed) throws InterruptedException {
+    for (SourceWatcher other : preferred) { // Else the two would replace each other's value.
+      if (other.has(entry.key())) {
+        return entry.isDeletion()
+            ? Decision.NOTHING
+            : Decision.of(
+                    Outcome.LEFT_OUT_FOR_NOW,
+                    "it is in the %s as well, whose value counts; remove one"
+                        .formatted(other.source.name()))
+                .withValue(SourceValue.ELSEWHERE);
+      }
+    }
+    Optional<SourceWatcher> next = entry.isDeletion() ? successor(entry.key()) : Optional.empty();
+    if (next.isPresent()) { // A deletion in between would take the file away for seconds.
+      return Decision.of(
+              Outcome.TAKEN_OVER,
+              "%s was deleted there; now the value in the %s counts"
+                  .formatted(entry.key(), next.get().source.name()))
+          .withValue(SourceValue.DELETED);
+    }
+    if (!entry.isEmpty()) {
+      replica.keep(entry.key().product());
+    }
+    // A store without revisions has just been read completely.
+    boolean isRead = feed.listing && entry.revision() == 0 && !entry.isDeletion();
+    return comparison.decide(entry, isRead);
+  }
+
+  /** Returns who has the value that counts once this store does not have a key any more. */
+  private Optional<SourceWatcher> successor(Key key) {
+    return others.stream().filter(other -> other.has(key)).findFirst();
+  }
+
+  private boolean has(Key key) {
+    SourceValue value = snapshot.value(key);
+    return value != null && !value.equals(SourceValue.DELETED);
+  }
+
+  /** Publishes the value of a key soon that a preferred store does not have any more. */
+  private void takeOver(Key key) {
+    comparison.forget(key);
+    settings.rollouts().ifPresent(queue -> queue.remove(key));
+    rechecks.after(Duration.ZERO, key);
+    worker.signal();
+  }
+
+  /** Records and reports what was decided about a key. */
+  private void carryOut(Key key, Decision decision, Feed feed) {
+    String name = key.toString();
+    decision.value().ifPresent(value -> record(key, value));
+    decision.hints().forEach(log::hint);
+    switch (decision.outcome()) {
+      case NOTHING, CHANGED, IN_TURNS -> {}
+      case UNCHANGED -> {
+        count("unchanged");
+        log.resolved(name);
+      }
+      case TAKEN_OVER -> {
+        log.log(Level.INFO, decision.reason());
+        successor(key).ifPresent(next -> next.takeOver(key));
+      }
+      case KEPT -> {
+        count("deletesIgnored");
+        log.log(Level.INFO, decision.reason());
+      }
+      case REPLACED -> {
+        count("lifted");
+        log.log(feed.level(Level.WARNING), decision.reason());
+      }
+      case PLACEHOLDER -> {
+        snapshot.remove(key);
+        feed.leftOut(name, decision.reason(), false);
+      }
+      case LEFT_OUT -> feed.leftOut(name, decision.reason(), true);
+      case LEFT_OUT_FOR_NOW -> {
+        feed.leftOut(name, decision.reason(), true);
+        rechecks.after(REJECTED_PAUSE, key);
+      }
+      case UNREADABLE -> {
+        log.log(Level.DEBUG, decision.reason());
+        recheckSoon(key);
+      }
+      case FAILED -> {
+        log.problem(name, decision.reason());
+        recheckSoon(key);
+      }
+    }
+  }
+
+  private void record(Key key, SourceValue value) {
+    SourceValue before = snapshot.value(key);
+    if (before != null && value.differsFrom(before)) {
+      rechecks.resetPause(key);
+    }
+    snapshot.put(key, value);
+  }
+
+  /** Brings updates into the copy and sends them; returns the keys that are tried again. */
+  @GuardedBy("this")
+  private Set<Key> apply(List<Update> updates, Feed feed) throws InterruptedException {
+    Set<Key> pending = new HashSet<>();
+    int before = feed.changed;
+    for (Map.Entry<Update, UpdateResult> each :
+        replica.applyAll(updates, Entry.STORE + source.name()).entrySet()) {
+      Update update = each.getKey();
+      Key key = update.key();
+      UpdateResult result = each.getValue();
+      if (!result.isError() && result.stored().equals(update.version())) {
+        published(update, feed);
+        continue;
+      }
+      pending.add(key);
+      String notice = result.notice().orElse("");
+      if (result.result() == Result.REJECTED) {
+        String reason = "rejected on this node: " + notice;
+        carryOut(key, Decision.of(Outcome.LEFT_OUT_FOR_NOW, reason), feed);
+        rechecks.rejected(key);
+      } else if (result.result() == Result.FAILED) {
+        carryOut(key, Decision.notStored(key, update.isDeletion(), notice), feed);
+      } else { // Somebody else changed it at the same moment.
+        recheckSoon(key);
+      }
+    }
+    if (feed.changed > before && rechecks.retryRejected(REJECTED_PAUSE_AFTER_CHANGE)) {
+      worker.signal();
+    }
+    return pending;
+  }
+
+  @Override
+  public synchronized void works(Update update) throws InterruptedException {
+    String order = settings.key().isPresent() ? "" : update.order(); // Nodes sort what is signed.
+    snapshot.put(update.key(), SourceValue.published(update.version(), order));
+    Update signed = settings.key().map(signer -> signer.sign(update)).orElse(update);
+    Set<Key> unused = apply(List.of(signed), new Feed(false));
+  }
+
+  @Override
+  public synchronized void ended(Update update, End how, String reason) {
+    Key key = update.key();
+    Feed feed = new Feed(false);
+    switch (how) {
+      case BUSY -> rechecks.after(BUSY_PAUSE, key);
+      case NOT_NOW -> {
+        carryOut(key, Decision.of(Outcome.LEFT_OUT_FOR_NOW, reason), feed);
+        rechecks.after(MISSING_PAUSE, key);
+      }
+      case FAILED ->
+          carryOut(
+              key, Decision.of(Outcome.LEFT_OUT, SourceComparison.notWorking(key, reason)), feed);
+    }
+  }
+
+  private void published(Update update, Feed feed) {
+    feed.changed++;
+    count("published");
+    if (update.isDeletion()) {
+      count("deleted");
+    }
+    log.resolved(update.key().toString());
+    log.log(feed.level(Level.INFO), update + " is published");
+    if (!feed.listing || feed.changed <= MAX_SENT_OF_LISTING) {
+      broadcaster.send(update.key());
+      sent.incrementAndGet();
+    }
+  }
+
+  /** Compares a key again after seconds. */
+  private void recheckSoon(Key key) {
+    rechecks.later(key, MAX_RETRY_PAUSE);
+    worker.signal();
+  }
+
+  /** Compares a key again if somebody else changed it in the copy. */
+  @Override
+  public void changed(Key key, Version version, String order) {
+    if (version.deleted() && snapshot.isRetained(key)) {
+      snapshot.remove(key);
+    }
+    SourceValue value = snapshot.value(key);
+    if (SourceValue.ELSEWHERE.equals(value)) {
+      rechecks.remove(key); // The preferred store may have lost it.
+    }
+    if (value != null && value.isKnown() && !value.isIn(version, order)) {
+      rechecks.later(key);
+      worker.signal();
+    }
+  }
+
+  /**
+   * Compares one key with the store again, if one is due.
+   *
+   * @return nanoseconds until the next call, at most {@code max}
+   */
+  long recheck(long max) throws InterruptedException {
+    if (!isFollowing()) {
+      return max; // Until a listing is complete, the store may be another one than before.
+    }
+    Key key = rechecks.take();
+    if (key == null) {
+      return rechecks.remaining(max);
+    }
+    useClassLoaderOfSource();
+    try {
+      Optional<SourceEntry> entry = source.read(key);
+      if (entry.isPresent()) {
+        compare(List.of(entry.get()), new Feed(false));
+      } else if (SourceValue.DELETED.equals(snapshot.value(key))) {
+        compare(List.of(SourceEntry.deleted(key, snapshot.revision())), new Feed(false));
+      }
+    } catch (SourceException | RuntimeException e) {
+      carryOut(key, Decision.notCompared(key, e), new Feed(false));
+    }
+    return 0;
+  }
+
+  /** Saves the keys of the store if they changed. */
+  void save() {
+    try {
+      snapshot.save();
+      log.resolved("keys");
+    } catch (StoreException e) {
+      log.problem("keys", String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Returns the number of changes that were sent, since the start. */
+  long sent() {
+    return sent.get();
+  }
+
+  /** Returns its state. */
+  SourceStatus status() {
+    return new SourceStatus(
+        source.name(),
+        state,
+        isWatching ? System.currentTimeMillis() : lastSuccess,
+        log.leftOut(),
+        snapshot.size(),
+        snapshot.revision(),
+        checkout.last(),
+        counters);
+  }
+
+  /** Returns what is wrong with the store, or with what it has. Does not wait for the disk. */
+  List<Problem> problems() {
+    Set<Key> lost = settings.deletes() == DeletePolicy.ON ? snapshot.retained() : Set.of();
+    List<Problem> found = new ArrayList<>(log.problems(snapshot::keys, lost, ignored.describe()));
+    found.addAll(checkout.problems());
+    String now = state;
+    if (now.startsWith(Sources.FAILING)) {
+      found.add(
+          Problem.critical(Kind.CONFIG, source.name() + " cannot be read")
+              .because(
+                  now.substring(Sources.FAILING.length())
+                      .replace("the " + source.name() + " cannot be read: ", "")));
+    }
+    return found;
+  }
+
+  /** Returns a note for each of these products whose files yield no key. */
+  List<Problem> ignoredFiles(Set<String> products) {
+    return ignored.problems(source.name(), products);
+  }
+
+  private void count(String counter) {
+    counters.merge(counter, 1L, Long::sum);
+  }
+}

@@ -1,0 +1,259 @@
+package io.github.serfhandler.source.watch;
+
+import io.github.serfhandler.cluster.rollout.RolloutQueue;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.publish.Broadcaster;
+import io.github.serfhandler.config.publish.SigningKey;
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.source.Checkout;
+import io.github.serfhandler.source.ConfigSource;
+import io.github.serfhandler.source.DeletePolicy;
+import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.util.advice.Nearest;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Publishes the configuration of stores. Each source has a thread {@code source-NAME}; the thread
+ * {@code publish} compares keys again that others changed. Starts with the first pass of discovery.
+ * Thread-safe.
+ */
+public final class Sources implements SnapshotListener, AutoCloseable {
+  /** The name of the status file in {@link StateFile#FOLDER}. */
+  public static final String STATUS_FILE = "watch.json";
+
+  /** The names that keys must have, for messages. */
+  public static final String KEY_RULE =
+      "keys of etcd must match watch.keys; files must be named PRODUCT/KEY.json, .yml or .yaml";
+
+  /** The start of the state of a source that cannot be read; the reason follows. */
+  public static final String FAILING = "failing: ";
+
+  private static final long LOOK = TimeUnit.SECONDS.toNanos(1);
+  private static final long BETWEEN_STATUS = TimeUnit.SECONDS.toNanos(2);
+  private static final long GRACE_MILLIS = 2000;
+
+  /**
+   * How changes are published. Immutable.
+   *
+   * @param deletes what happens on the nodes when a key is deleted in a store
+   * @param key signs the updates; empty for unsigned ones
+   * @param rollouts has changes go from node to node; empty to publish them to all at once. Runs
+   *     and ends with the sources
+   */
+  public record PublishSettings(
+      DeletePolicy deletes, Optional<SigningKey> key, Optional<RolloutQueue> rollouts) {}
+
+  private final PublishSettings settings;
+  private final Replica replica;
+  private final StateFile statusFile;
+  private final Logger log;
+  private final List<SourceWatcher> followers = new ArrayList<>();
+  private final List<Thread> threads = new ArrayList<>();
+  private final WorkerThread worker = new WorkerThread();
+  private final Set<String> seenProducts = new HashSet<>();
+
+  /** Products that no node has belonged to so far, each with its {@link Nearest#hint}. */
+  private volatile Map<String, String> unknownProducts = Map.of();
+
+  private volatile Set<String> products = Set.of();
+  private boolean started;
+  private long nextStatus = System.nanoTime();
+
+  /**
+   * Prepares to follow sources.
+   *
+   * @param sources by a short name for threads and files, as {@code etcd}; the first that has a key
+   *     counts; closed with this
+   * @param replica this node's copy of the configuration
+   * @param confDir the configuration directory
+   */
+  public Sources(
+      Map<String, ConfigSource> sources,
+      PublishSettings settings,
+      Replica replica,
+      Broadcaster broadcaster,
+      FileStore store,
+      Path confDir,
+      Logger log) {
+    this.settings = settings;
+    this.replica = replica;
+    this.log = log;
+    this.statusFile = new StateFile(store, confDir, STATUS_FILE, log);
+    for (Map.Entry<String, ConfigSource> entry : sources.entrySet()) {
+      ConfigSource source = entry.getValue();
+      Path file = confDir.resolve(StateFile.FOLDER).resolve("watch/" + entry.getKey() + ".json");
+      SourceSnapshot snapshot = new SourceSnapshot(source.identity(), store, file);
+      snapshot.load().ifPresent(problem -> log.log(Level.WARNING, problem));
+      SourceWatcher follower =
+          new SourceWatcher(
+              source,
+              snapshot,
+              replica,
+              broadcaster,
+              worker,
+              settings,
+              followers,
+              System::nanoTime,
+              log);
+      followers.add(follower);
+      replica.addListener(follower);
+      Thread thread = new Thread(null, follower::run, "source-" + entry.getKey(), 1024 * 1024);
+      thread.setDaemon(true);
+      threads.add(thread);
+    }
+  }
+
+  @Override
+  public void passed(PassResult result) {
+    products = result.snapshot().catalog().products();
+    if (!started) {
+      started = true;
+      worker.start("publish", this::publish, log);
+      settings.rollouts().ifPresent(queue -> queue.start(log));
+      threads.forEach(Thread::start);
+    }
+  }
+
+  /** Does what is due, and returns the nanoseconds until the next call. */
+  private long publish() throws InterruptedException {
+    long wait = LOOK;
+    for (SourceWatcher follower : followers) {
+      wait = follower.recheck(wait);
+    }
+    writeFiles();
+    return wait;
+  }
+
+  /** Returns what is wrong with the stores, and products with misspelt names. Thread-safe. */
+  public List<Problem> problems() {
+    List<Problem> found = new ArrayList<>();
+    followers.forEach(follower -> found.addAll(follower.problems()));
+    followers.forEach(follower -> found.addAll(follower.ignoredFiles(products)));
+    unknownProducts.forEach(
+        (product, hint) -> {
+          if (!hint.isEmpty()) { // Others may get nodes later, or are folders of other programs.
+            found.add(
+                Problem.warning(Kind.CONFIG, "no node has the keys of " + product)
+                    .because("a followed store has them, and no node belongs to the product" + hint)
+                    .naming(product));
+          }
+        });
+    return found;
+  }
+
+  /** Adds the metrics of the stores. Thread-safe. */
+  public void collect(MetricSink sink) {
+    for (SourceStatus status : statuses()) {
+      status.checkout().ifPresent(git -> collect(status.name(), git, sink));
+    }
+  }
+
+  private static void collect(String source, Checkout git, MetricSink sink) {
+    sink.gauge(
+        "serf_handler_git_commit",
+        "The commit of a followed directory that is published; always 1.",
+        1,
+        "source",
+        source,
+        "branch",
+        git.branch(),
+        "commit",
+        git.commit());
+    if (git.fetched() > 0) {
+      sink.gauge(
+          "serf_handler_git_fetch_timestamp_seconds",
+          "When git last fetched successfully for a followed directory.",
+          git.fetched() / 1000.0,
+          "source",
+          source);
+    }
+  }
+
+  /** Returns the state of each store. Thread-safe. */
+  public List<SourceStatus> statuses() {
+    return followers.stream().map(SourceWatcher::status).toList();
+  }
+
+  private void writeFiles() {
+    long now = System.nanoTime();
+    if (now - nextStatus < 0) {
+      return;
+    }
+    nextStatus = now + BETWEEN_STATUS;
+    followers.forEach(SourceWatcher::save); // A deletion is saved after it was published.
+    statusFile.writeStatus(
+        JsonObject.builder()
+            .put("sources", JsonArray.of(statuses().stream().map(SourceStatus::json).toList()))
+            .put("sent", followers.stream().mapToLong(SourceWatcher::sent).sum())
+            // Read by scripts for earlier builds, which had a queue of their own.
+            .put("waiting", 0)
+            .put("sendFailures", 0));
+    findUnknownProducts();
+  }
+
+  /** Finds the products that a store has keys of, and that no node has belonged to so far. */
+  private void findUnknownProducts() {
+    Set<String> known = products;
+    if (known.isEmpty()) {
+      return; // The node has not joined the others yet.
+    }
+    seenProducts.addAll(known); // The only node of a product may be restarting.
+    Map<String, String> found = new TreeMap<>();
+    for (String product : replica.withKept(Set.of())) {
+      if (!seenProducts.contains(product)) {
+        String hint = Nearest.hint(product, List.copyOf(known));
+        found.put(product, hint);
+        if (!unknownProducts.containsKey(product)) {
+          log.log(
+              Level.WARNING,
+              "no node belongs to the product %s, so no node has its keys%s"
+                  .formatted(product, hint.isEmpty() ? "; check the name" : hint));
+        }
+      }
+    }
+    unknownProducts = found;
+  }
+
+  /** Ends the sources within seconds and saves their state. */
+  @Override
+  public void close() {
+    followers.forEach(SourceWatcher::close);
+    settings.rollouts().ifPresent(RolloutQueue::close);
+    worker.close();
+    if (!started) {
+      return;
+    }
+    try {
+      worker.join(Duration.ofMillis(GRACE_MILLIS));
+      for (Thread thread : threads) {
+        // An interrupt at once would close a file that is being written.
+        thread.join(GRACE_MILLIS);
+        thread.interrupt();
+        thread.join(GRACE_MILLIS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    nextStatus = System.nanoTime();
+    writeFiles();
+  }
+}

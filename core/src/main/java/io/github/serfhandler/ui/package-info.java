@@ -1,8 +1,0 @@
-/**
- * The dashboard: a web page that shows the cluster, and the data for it. {@code app.wiring} passes
- * each snapshot to it.
- */
-@NullMarked
-package io.github.serfhandler.ui;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,39 @@
+package io.github.serfhandler.util.advice;
+
+/** Names what people write instead of JSON, such as {@code True} and single quotes. Stateless. */
+public final class JsonMistakes {
+  private JsonMistakes() {}
+
+  /** Names what begins at an index, never what may be secret; empty if it is no known mistake. */
+  public static String at(String text, int index) {
+    if (index == text.length()) {
+      return "the end";
+    }
+    for (String word : new String[] {"NaN", "Infinity", "-Infinity", "undefined"}) {
+      if (text.startsWith(word, index)) {
+        return word + ", which JSON does not have";
+      }
+    }
+    for (String word : new String[] {"True", "False", "None"}) {
+      if (text.startsWith(word, index)) {
+        return word + " as in Python";
+      }
+    }
+    for (String mark : new String[] {"{{", "{%", "${"}) {
+      if (text.startsWith(mark, index) || text.startsWith(mark, index - 1)) {
+        return mark + " of a template that nobody has filled in";
+      }
+    }
+    return switch (text.charAt(index)) {
+      case '\'' -> "a single quote";
+      case '/' -> "a comment without an end, or a slash";
+      case '#' -> "#; comments begin with //";
+      case '<' -> SuspectText.confusing(text, index).orElse("< as in HTML or XML");
+      case '"' -> "a quote";
+      case '{', '}', '[', ']', ',', ':', ';', '+', '.' -> "'" + text.charAt(index) + "'";
+      case '\n', '\r' -> "the end of the line";
+      case '\t' -> "a tab";
+      default -> SuspectText.confusing(text, index).orElse("");
+    };
+  }
+}

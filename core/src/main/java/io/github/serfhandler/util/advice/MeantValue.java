@@ -1,0 +1,125 @@
+package io.github.serfhandler.util.advice;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Finds what somebody meant with a value that cannot be used, for messages: {@code 10sec} is {@code
+ * 10s}. Stateless.
+ */
+public final class MeantValue {
+  private static final Pattern IN_HOME = Pattern.compile("(?:~|\\$HOME|\\$\\{HOME})(/[^$]*)?");
+
+  private MeantValue() {}
+
+  /** Returns a duration in the units of other programs, as {@code 1.5h}, {@code 30 min}. */
+  public static Optional<Duration> duration(String text) {
+    String typed = text.strip().toLowerCase(Locale.ROOT);
+    if (typed.startsWith("p")) {
+      try {
+        return Optional.of(Duration.parse(typed)).filter(value -> !value.isNegative());
+      } catch (DateTimeException e) {
+        return Optional.empty();
+      }
+    }
+    Matcher part = Pattern.compile("(\\d{1,9}(?:[.,]\\d{1,3})?)\\s*([a-z]*)\\s*").matcher(typed);
+    double millis = 0;
+    int end = 0;
+    while (part.find() && part.start() == end) {
+      double unit = millis(part.group(2));
+      millis += Double.parseDouble(part.group(1).replace(',', '.')) * unit;
+      end = unit > 0 ? part.end() : -1;
+    }
+    return end == typed.length() && end > 0
+        ? Optional.of(Duration.ofMillis(Math.round(millis)))
+        : Optional.empty();
+  }
+
+  private static double millis(String unit) {
+    return switch (unit) {
+      case "ms", "msec", "msecs", "millis", "milliseconds" -> 1;
+      case "", "s", "sec", "secs", "second", "seconds" -> 1000;
+      case "m", "min", "mins", "minute", "minutes" -> 60_000;
+      case "h", "hr", "hrs", "hour", "hours" -> 3_600_000;
+      case "d", "day", "days" -> 86_400_000;
+      default -> 0;
+    };
+  }
+
+  /** Returns a fraction that is written as {@code 50%} or {@code 0,5}. */
+  public static Optional<String> fraction(String text) {
+    Matcher percent = Pattern.compile("(\\d{1,2})\\s*%").matcher(text);
+    if (percent.matches()) {
+      return Optional.of(String.valueOf(Integer.parseInt(percent.group(1)) / 100.0));
+    }
+    return Optional.of(text.replace(',', '.')).filter(typed -> typed.matches("0\\.\\d{1,9}"));
+  }
+
+  /** Returns the address of a server, or several, that an almost valid text means. */
+  public static Optional<String> address(String text, Predicate<String> isValid) {
+    String bare = text.strip().replaceFirst("^\\w+://", "").replaceFirst("/$", "");
+    int colon = bare.lastIndexOf(':');
+    String meant = bare;
+    if (bare.matches("\\*?:?\\d{1,5}")) {
+      String port = bare.replaceAll("\\D", "");
+      return isValid.test("0.0.0.0:" + port)
+          ? Optional.of("127.0.0.1:" + port + ", or 0.0.0.0:" + port + " for all addresses")
+          : Optional.empty();
+    } else if (bare.indexOf(':') != colon && !bare.startsWith("[")) {
+      meant = "[" + bare.substring(0, colon) + "]" + bare.substring(colon);
+    }
+    return Optional.of(meant).filter(address -> !address.equals(text) && isValid.test(address));
+  }
+
+  /**
+   * Returns what keeps a path from being the one that is meant, with the remedy, so that no
+   * directory with the name {@code ~} is made; empty if nothing does. One that exists is meant so.
+   */
+  public static String problem(Path path) {
+    Path above = path.isAbsolute() ? path.getRoot() : Path.of("");
+    for (Path part : path) {
+      above = above.resolve(part);
+      String problem = problem(path, part.toString(), above.equals(part));
+      if (!problem.isEmpty() && Files.notExists(above)) {
+        return problem;
+      }
+    }
+    return "";
+  }
+
+  private static String problem(Path path, String name, boolean isFirst) {
+    if ((isFirst && name.startsWith("~")) || name.contains("${") || name.startsWith("$")) {
+      String home = System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
+      Matcher inHome = IN_HOME.matcher(path.toString());
+      return "has a ~ or ${...}, which only a shell replaces; write "
+          + (inHome.matches()
+              ? home + Objects.requireNonNullElse(inHome.group(1), "")
+              : "the whole path");
+    }
+    if (name.contains("{{")) {
+      return "has {{...}}, which the tool that writes this file should have replaced";
+    }
+    if (isFirst && name.length() > 2 && name.charAt(1) == ':' && name.charAt(2) == '\\') {
+      return "is a path of Windows; write one of this machine, as /srv/conf";
+    }
+    return isOdd(name.charAt(0)) || isOdd(name.charAt(name.length() - 1))
+        ? "does not exist, and begins or ends with a quote, a blank or an invisible character;"
+            + " remove it"
+        : "";
+  }
+
+  private static boolean isOdd(char c) {
+    return c <= ' '
+        || c == '"'
+        || c == '\''
+        || (c >= '\u0080' && SuspectText.confusing(String.valueOf(c)).isPresent());
+  }
+}

@@ -1,0 +1,89 @@
+package io.github.serfhandler.util.advice;
+
+import java.text.Normalizer;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Finds the name that a user probably meant: of a command, option, setting, tag, product, key or
+ * node. All of them have the one rule of {@link #to}. Stateless.
+ */
+public final class Nearest {
+  private Nearest() {}
+
+  /**
+   * Returns the word with the fewest edits (insert, delete, replace, swap two neighbours) from what
+   * was typed; empty if that is more than three, or more than a third of its characters, or all of
+   * them. One that differs only in letter case, {@code _}, {@code -} and dots is the nearest.
+   */
+  public static Optional<String> to(String typed, List<String> words) {
+    String best = null;
+    int bestEdits = Integer.MAX_VALUE;
+    String letters = letters(typed);
+    for (String word : words) {
+      if (!letters.isEmpty() && letters.equals(letters(word))) {
+        return Optional.of(word);
+      }
+      int limit = Math.min(3, Math.max(1, word.length() / 3));
+      if (Math.abs(word.length() - typed.length()) > limit) {
+        continue;
+      }
+      int edits = edits(typed, word);
+      if (edits <= limit && edits < word.length() && edits < bestEdits) {
+        best = word;
+        bestEdits = edits;
+      }
+    }
+    return Optional.ofNullable(best);
+  }
+
+  private static String letters(String word) {
+    StringBuilder letters = new StringBuilder(word.length());
+    String plain = Normalizer.normalize(word, Normalizer.Form.NFKC); // Also of full-width letters.
+    for (int i = 0; i < plain.length(); i++) {
+      char c = plain.charAt(i);
+      if (c != '_' && c != '-' && c != '.') {
+        letters.append(Character.toLowerCase(c));
+      }
+    }
+    return letters.toString();
+  }
+
+  /** Returns {@code "; did you mean WORD?"}, or an empty text if no word is near. */
+  public static String hint(String typed, List<String> words) {
+    Optional<String> word = to(typed, words);
+    return word.isPresent() ? ask(word.get()) : "";
+  }
+
+  /** Returns {@code "; did you mean WORD?"}, for a caller that knows the word. */
+  public static String ask(String word) {
+    return "; did you mean " + word + "?";
+  }
+
+  private static int edits(String a, String b) {
+    int[] before = new int[b.length() + 1];
+    int[] last = new int[b.length() + 1];
+    int[] row = new int[b.length() + 1];
+    for (int j = 0; j <= b.length(); j++) {
+      last[j] = j;
+    }
+    for (int i = 1; i <= a.length(); i++) {
+      row[0] = i;
+      for (int j = 1; j <= b.length(); j++) {
+        boolean same = a.charAt(i - 1) == b.charAt(j - 1);
+        row[j] = Math.min(last[j - 1] + (same ? 0 : 1), Math.min(last[j], row[j - 1]) + 1);
+        if (i > 1
+            && j > 1
+            && a.charAt(i - 1) == b.charAt(j - 2)
+            && a.charAt(i - 2) == b.charAt(j - 1)) {
+          row[j] = Math.min(row[j], before[j - 2] + 1);
+        }
+      }
+      int[] free = before;
+      before = last;
+      last = row;
+      row = free;
+    }
+    return last[b.length()];
+  }
+}

@@ -1,0 +1,124 @@
+package io.github.serfhandler.util.advice;
+
+import java.util.List;
+import java.util.Optional;
+import org.snakeyaml.engine.v2.exceptions.Mark;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+
+/**
+ * Says what is wrong with a text that is not YAML, in the words of those who wrote it. Unlike those
+ * of the library, the messages quote nothing of the text, which may be secret. Stateless.
+ */
+public final class YamlMistakes {
+  private YamlMistakes() {}
+
+  /** Returns the cause and the remedy in one line, without the place that the library names. */
+  public static String cause(String text, MarkedYamlEngineException error) {
+    int line = error.getProblemMark().map(Mark::getLine).orElse(0);
+    return confusingNear(text, line).orElseGet(() -> describe(text, error));
+  }
+
+  private static String describe(String text, MarkedYamlEngineException error) {
+    String problem = String.valueOf(error.getProblem());
+    int at = error.getProblemMark().map(Mark::getIndex).orElse(0);
+    int index = text.offsetByCodePoints(0, Math.min(at, text.codePointCount(0, text.length())));
+    char found = index < text.length() ? text.charAt(index) : ' ';
+    String start =
+        error
+            .getContextMark()
+            .map(mark -> " of line " + (mark.getLine() + 1) + ", column " + (mark.getColumn() + 1))
+            .orElse("");
+    if (problem.contains("another document")) {
+      return "a second document (---) begins; leave one in each file";
+    }
+    if (problem.contains("tag handle")) {
+      return "an unknown tag (!); remove it, or put quotes around the text";
+    }
+    if (problem.contains("undefined alias")
+        || String.valueOf(error.getContext()).contains("alias")) {
+      return "an alias (*) without its anchor (&); put quotes around a text that begins with *";
+    }
+    if (problem.contains("anchor") || String.valueOf(error.getContext()).contains("anchor")) {
+      return "& begins an anchor; put quotes around a text that begins with it";
+    }
+    if (problem.contains("mapping values are not allowed")) {
+      return withoutColon(text, error)
+          .orElse(
+              "a colon where none can be; look at the blanks before the line, or put quotes around"
+                  + " a text that has a colon and a blank");
+    }
+    if (problem.contains("end of stream")) {
+      return "the quote" + start + " has no end";
+    }
+    if (problem.contains("but got")) {
+      return "the bracket" + start + " has no end, or a comma is missing";
+    }
+    if (problem.contains("unknown escape")) {
+      return "a backslash in double quotes; write two, or use single quotes";
+    }
+    if (problem.contains("cannot start any token") && found > ' ') {
+      return "a text cannot begin with " + found + "; put quotes around it";
+    }
+    if (problem.contains("could not find expected ':'")) {
+      return "there is no colon with a blank behind it after the name" + start;
+    }
+    if (problem.contains("expected <block end>")) {
+      return found == '-' || problem.contains("block mapping start")
+          ? "the line has other blanks before it than those above"
+          : "text after the end of a value; put quotes around all of it, and double those in it";
+    }
+    return "look for a missing quote, or a missing blank after a colon";
+  }
+
+  /** Finds the line above that should have a colon: {@code name:value}, {@code name = value}. */
+  private static Optional<String> withoutColon(String text, MarkedYamlEngineException error) {
+    List<String> lines =
+        text.lines().limit(error.getProblemMark().map(Mark::getLine).orElse(0)).toList();
+    for (int i = lines.size() - 1; i >= 0; i--) {
+      String line = lines.get(i).strip();
+      if (!line.isEmpty() && !line.startsWith("#")) {
+        return line.contains(": ") || line.endsWith(":")
+            ? Optional.empty()
+            : Optional.of(
+                "line " + (i + 1) + " has no colon with a blank behind it after its name");
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Whether a value or a line begins with a placeholder, as in Jinja and Helm. */
+  private static boolean isTemplate(String line, int at) {
+    return (line.startsWith("{{", at) || line.startsWith("{%", at))
+        && (at == 0
+            || (line.charAt(at - 1) == ' '
+                && (at == 1 || ":- ".indexOf(line.charAt(at - 2)) >= 0)));
+  }
+
+  /**
+   * Returns the first character that is {@linkplain SuspectText#confusing often taken for another},
+   * or a tab before the text, of a line or of the one before it: {@code line 2 has a tab, which
+   * cannot indent, in column 1}.
+   *
+   * @param last the line, from 0
+   */
+  public static Optional<String> confusingNear(String text, int last) {
+    List<String> lines = text.lines().limit(last + 1L).toList();
+    for (int i = lines.size() - 1; i >= Math.max(0, last - 1); i--) {
+      String line = lines.get(i);
+      int indent = line.length() - line.stripLeading().length();
+      for (int at = 0; at < line.length(); at++) {
+        Optional<String> found =
+            line.charAt(at) == '\t' && at < indent
+                ? Optional.of("a tab, which cannot indent")
+                : isTemplate(line, at)
+                    ? Optional.of(
+                        line.substring(at, at + 2) + " of a template that nobody has filled in")
+                    : SuspectText.confusing(line, at);
+        if (found.isPresent()) {
+          return Optional.of("line %d has %s, in column %d".formatted(i + 1, found.get(), at + 1));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,846 @@
+package io.github.serfhandler.util.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.util.OpenFiles;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.channels.SelectableChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.http.HttpCompliance;
+import org.eclipse.jetty.http.HttpField;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.UriCompliance;
+import org.eclipse.jetty.io.AbstractEndPoint;
+import org.eclipse.jetty.io.ByteBufferPool;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.SelectorManager;
+import org.eclipse.jetty.server.ConnectionFactory;
+import org.eclipse.jetty.server.DetectorConnectionFactory;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.server.SslConnectionFactory;
+import org.eclipse.jetty.server.handler.ErrorHandler;
+import org.eclipse.jetty.util.BufferUtil;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.Fields;
+import org.eclipse.jetty.util.URIUtil;
+import org.eclipse.jetty.util.component.LifeCycle;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An HTTP/1.1 server at a port, at a Unix socket, or at both. Thread-safe.
+ *
+ * <p>All requests pass the same checks before a handler sees them: the size of headers and body,
+ * the token, and whether a web page in a browser has sent them. Requests that wait hold no thread.
+ */
+public final class HttpServer implements AutoCloseable {
+  private static final String STOPPING = "serf-handler is stopping";
+
+  /** Requests that wait for a change get 4 of 5 connections at most. */
+  private static final int WAITING_SHARE = 4;
+
+  private static final int ALL_SHARES = 5;
+
+  /** Default of {@link Options#maxConnections}. */
+  public static final int MAX_CONNECTIONS = 2500;
+
+  /** Default of {@link Options#timeout}. */
+  public static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  /** For connections without a request. */
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
+
+  private static final int MIN_ACCEPT_QUEUE = 64;
+  private static final int MAX_THREADS = 8;
+
+  /** One accepts connections, and one waits for what they send. */
+  private static final int SOCKET_THREADS = 2;
+
+  /** One answers, also while this user may start no more threads. */
+  private static final int MIN_THREADS = SOCKET_THREADS + 1;
+
+  private static final int MAX_HEADER_BYTES = 8 * 1024;
+
+  /** Shorter bodies fit into one packet anyway. */
+  private static final int MIN_COMPRESSED_BYTES = 1400;
+
+  /** How much longer than {@link Options#timeout} a client may read that makes some progress. */
+  private static final int READ_TIMEOUTS = 12;
+
+  /** The others of 4 are for connections whose requests are being answered, or wait. */
+  private static final int IDLE_SHARE = 4;
+
+  private static final int MIN_IDLE = 100;
+
+  /** Responses that need not be counted, as the number of connections is limited. */
+  private static final int SMALL_BYTES = 16 * 1024;
+
+  private static final Pattern PARENT = Pattern.compile("/\\.\\.(/|$)");
+
+  private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|\\[.*]");
+
+  /**
+   * Immutable.
+   *
+   * @param address where it listens; port 0 for a free one; null if it only has a Unix socket. A
+   *     name is resolved when the port is opened
+   * @param token what requests must send; empty if they need none
+   * @param maxBodyBytes maximum size of a request's body
+   * @param maxConnections one more waits for its turn, or until it can replace an idle one; fewer
+   *     if this is more than half of the files that the process may open
+   * @param timeout for the body of a request, and for a client that does not read its response
+   * @param tls the server's certificate; empty for plain HTTP
+   */
+  public record Options(
+      @Nullable InetSocketAddress address,
+      Optional<String> token,
+      int maxBodyBytes,
+      int maxConnections,
+      Duration timeout,
+      Optional<SSLContext> tls) {
+    /** Plain HTTP with the default limits. */
+    public Options(InetSocketAddress address, Optional<String> token, int maxBodyBytes) {
+      this(address, token, maxBodyBytes, MAX_CONNECTIONS, TIMEOUT, Optional.empty());
+    }
+
+    /** Hides the token. */
+    @Override
+    public String toString() {
+      return address + (token.isPresent() ? " with a token" : "");
+    }
+  }
+
+  /** What answers a method at a path; {@code open} needs no token. */
+  private record Route(RequestHandler handler, boolean open, int maxBodyBytes) {}
+
+  private final Options options;
+  private final System.Logger log;
+  private final Server server;
+  // Jetty's own queue loads 250 classes for managing Java, to find out the size of a pointer.
+  private final QueuedThreadPool threads =
+      new QueuedThreadPool(MAX_THREADS, MIN_THREADS, new LinkedBlockingQueue<>());
+  private final HttpConfiguration http = new HttpConfiguration();
+  private final ConnectionLimiter limiter = new ConnectionLimiter();
+  private final ServerConnector port;
+  private volatile @Nullable InetAddress address;
+  private @Nullable SocketConnector socket;
+  private SslContextFactory.@Nullable Server tls;
+  private final AtomicLong requests = new AtomicLong();
+
+  private final @Nullable ApiToken token;
+  private boolean onlyLocal;
+  private final int maxConnections;
+  private final WaitingRequests waiting;
+
+  /** The answers to requests that wait, by the number of the request. */
+  private final Map<Long, CompletableFuture<ServerResponse>> unanswered = new ConcurrentHashMap<>();
+
+  /** Whether no request may wait any more. */
+  private volatile boolean closing;
+
+  private final SlowClients sending;
+  private final SlowClients reading;
+
+  /** Connections whose request is being answered. */
+  private final Set<EndPoint> active = ConcurrentHashMap.newKeySet();
+
+  /** By path, then by method. */
+  private final ConcurrentSkipListMap<String, Map<String, Route>> routes =
+      new ConcurrentSkipListMap<>();
+
+  /** Creates a server without routes that does not listen yet. */
+  public HttpServer(Options options, System.Logger log) {
+    this(options, Runtime.getRuntime().maxMemory(), log);
+  }
+
+  /** Creates one that may use some of this memory, in bytes, for slow clients. */
+  HttpServer(Options options, long memory, System.Logger log) {
+    this.options = options;
+    this.log = log;
+    this.token = options.token().map(ApiToken::new).orElse(null);
+    this.maxConnections = OpenFiles.connections(options.maxConnections(), 2);
+    this.waiting = new WaitingRequests(maxConnections * WAITING_SHARE / ALL_SHARES);
+    this.sending = new SlowClients(Math.max(memory / 16, options.maxBodyBytes()));
+    this.reading = new SlowClients(memory / 8);
+    threads.setName("http");
+    threads.setDaemon(true);
+    threads.setReservedThreads(0);
+    // Not a pool: after an invalid request, a thread of Jetty 12.1 can still use a buffer that
+    // another one has released, and would change the next request in it.
+    server = new Server(threads, null, ByteBufferPool.NON_POOLING);
+    http.setUseInputDirectByteBuffers(false);
+    http.setUseOutputDirectByteBuffers(false);
+    http.setSendServerVersion(false);
+    http.setRequestHeaderSize(MAX_HEADER_BYTES);
+    // Each connection with a second request would keep 30 KB: a thousand fill the memory.
+    http.setHeaderCacheSize(0);
+    http.setIdleTimeout(options.timeout().toMillis());
+    // Clients of Consul encode the slashes in names of keys. Only the decoded path is used.
+    http.setUriCompliance(
+        UriCompliance.DEFAULT.with(
+            "double and encoded slashes, and percent signs",
+            UriCompliance.Violation.AMBIGUOUS_EMPTY_SEGMENT,
+            UriCompliance.Violation.AMBIGUOUS_PATH_SEPARATOR,
+            UriCompliance.Violation.AMBIGUOUS_PATH_ENCODING));
+    ConnectionFactory plain = new HttpConnectionFactory(http);
+    ConnectionFactory[] protocols = {plain};
+    if (options.tls().isPresent()) {
+      tls = new SslContextFactory.Server();
+      tls.setSslContext(options.tls().get());
+      // Clients that speak plain HTTP get an error that they can read.
+      ConnectionFactory detector =
+          new DetectorConnectionFactory(new SslConnectionFactory(tls, plain.getProtocol()));
+      protocols = new ConnectionFactory[] {detector, plain};
+    }
+    port = new ServerConnector(server, null, null, server.getByteBufferPool(), 1, 1, protocols);
+    prepare(port);
+    server.setErrorHandler(new PlainErrors());
+    server.setHandler(new Dispatcher());
+  }
+
+  private void prepare(ServerConnector connector) {
+    connector.setAcceptQueueSize(Math.max(MIN_ACCEPT_QUEUE, maxConnections));
+    connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());
+    connector.addBean(limiter);
+  }
+
+  /**
+   * Adds a Unix socket, which {@link #openSocket} opens. Every user of the machine can connect, and
+   * the server knows who it is.
+   *
+   * @param allowed who may change this node without a token, beside root and the user of this
+   *     process: names or numbers of users, and of groups with {@code %} before them
+   */
+  public HttpServer socket(Path path, List<String> allowed) {
+    threads.setMaxThreads(MAX_THREADS + SOCKET_THREADS);
+    threads.setMinThreads(MIN_THREADS + SOCKET_THREADS);
+    HttpConfiguration local = new HttpConfiguration(http);
+    // Clients have no host to name: some send the path of the socket.
+    local.setHttpCompliance(
+        http.getHttpCompliance().with("any host", HttpCompliance.Violation.UNSAFE_HOST_HEADER));
+    SocketConnector added =
+        new SocketConnector(
+            server,
+            server.getByteBufferPool(),
+            new HttpConnectionFactory(local),
+            path,
+            new SocketUsers(allowed));
+    prepare(added);
+    socket = added;
+    return this;
+  }
+
+  /**
+   * Adds a route that needs the token, if there is one.
+   *
+   * @param path for itself, or for all paths below it if it ends with {@code /}; {@code /} only for
+   *     itself
+   */
+  public HttpServer route(String method, String path, RequestHandler handler) {
+    return route(method, path, options.maxBodyBytes(), handler);
+  }
+
+  /** Adds a route for bodies of another maximum size, see {@link Options#maxBodyBytes}. */
+  public HttpServer route(String method, String path, int maxBodyBytes, RequestHandler handler) {
+    return add(method, path, new Route(handler, false, maxBodyBytes));
+  }
+
+  /** Adds a route that needs no token; for the state of the process only. */
+  public HttpServer openRoute(String method, String path, RequestHandler handler) {
+    return add(method, path, new Route(handler, true, options.maxBodyBytes()));
+  }
+
+  /** Returns all routes, as {@code PUT /v1/agent/service/register}. */
+  public Set<String> routes() {
+    Set<String> all = new TreeSet<>();
+    routes.forEach((path, methods) -> methods.keySet().forEach(one -> all.add(one + " " + path)));
+    return all;
+  }
+
+  private HttpServer add(String method, String path, Route route) {
+    routes.merge(
+        path,
+        Map.of(method, route),
+        (before, added) -> {
+          Map<String, Route> methods = new TreeMap<>(before);
+          methods.putAll(added);
+          return methods;
+        });
+    return this;
+  }
+
+  /**
+   * Demands a token if other machines can reach the port. The address that was checked is the one
+   * that is opened: the settings may have a name, which can change its address at any time.
+   */
+  public void requireTokenForOthers() {
+    onlyLocal = token == null;
+  }
+
+  /**
+   * Opens the port. Can be called again if it fails.
+   *
+   * @throws IOException if it cannot listen at this address
+   */
+  public void start() throws IOException {
+    InetSocketAddress given = Objects.requireNonNull(options.address());
+    InetAddress found =
+        given.isUnresolved() ? InetAddress.getByName(given.getHostString()) : given.getAddress();
+    if (onlyLocal && !found.isLoopbackAddress()) {
+      throw new IOException(
+          "other machines can reach "
+              + found.getHostAddress()
+              + ", so the API needs a token; set api.token_file");
+    }
+    address = found;
+    port.setHost(found.getHostAddress());
+    port.setPort(given.getPort());
+    open(port);
+  }
+
+  /**
+   * Opens the Unix socket. Can be called again if it fails.
+   *
+   * @throws IOException if it cannot listen at this path
+   */
+  public void openSocket() throws IOException {
+    open(Objects.requireNonNull(socket));
+  }
+
+  private synchronized void open(ServerConnector connector) throws IOException {
+    try {
+      server.start();
+      connector.start();
+      server.addConnector(connector); // So that it stops with the server.
+    } catch (Exception e) {
+      LifeCycle.stop(connector);
+      if (server.getConnectors().length == 0) {
+        close();
+      }
+      if (e instanceof RuntimeException unchecked) {
+        throw unchecked;
+      }
+      throw e.getCause() instanceof IOException cause
+          ? cause
+          : e instanceof IOException failed ? failed : new IOException(e);
+    }
+  }
+
+  /** Uses another certificate for new connections. Only for a server that has one. */
+  public void renewCertificate(SSLContext context) {
+    try {
+      Objects.requireNonNull(tls).reload(factory -> factory.setSslContext(context));
+    } catch (Exception e) {
+      throw new IllegalStateException("cannot use the new certificate", e);
+    }
+  }
+
+  /** Returns the address of the port, once it is open. */
+  public InetSocketAddress address() {
+    return new InetSocketAddress(address, port.getLocalPort());
+  }
+
+  /** Returns whether there is a Unix socket. */
+  public boolean hasSocket() {
+    return socket != null;
+  }
+
+  /**
+   * Returns whether requests need a token. Without one, every user of this machine can send them.
+   */
+  public boolean requiresToken() {
+    return options.token().isPresent();
+  }
+
+  /** Returns how many requests wait for a change. */
+  public int waiting() {
+    return waiting.size();
+  }
+
+  /** Returns the memory of half-sent requests and unread responses, in bytes. */
+  long slowBytes() {
+    return sending.bytes() + reading.bytes();
+  }
+
+  /** Returns the number of requests so far, with the rejected ones. */
+  public long requests() {
+    return requests.get();
+  }
+
+  /** Closes port and socket with all connections; idempotent. */
+  @Override
+  public synchronized void close() {
+    // Else who waits for a change would be told of an internal error.
+    closing = true;
+    List.copyOf(unanswered.values()).forEach(HttpServer::endForStop);
+    try {
+      server.stop();
+    } catch (Exception e) {
+      log.log(Level.DEBUG, "cannot close the HTTP server", e);
+    }
+  }
+
+  private static void endForStop(CompletableFuture<ServerResponse> answer) {
+    boolean unused = answer.complete(ServerResponse.text(503, STOPPING));
+  }
+
+  /** Checks the requests, and passes them to the handlers. */
+  private final class Dispatcher extends Handler.Abstract {
+    @Override
+    public boolean handle(Request request, Response response, Callback callback) {
+      long number = requests.incrementAndGet();
+      CompletableFuture<ServerResponse> answer = answerOrError(request);
+      // A request that waits is idle on purpose; afterwards its client may be too slow.
+      request.addIdleTimeoutListener(timeout -> answer.isDone());
+      if (!answer.isDone()) {
+        unanswered.put(number, answer);
+        if (closing) { // It came after the others were ended.
+          endForStop(answer);
+        }
+        CompletableFuture<ServerResponse> unusedEnd =
+            answer.whenComplete((result, error) -> unanswered.remove(number));
+      }
+      CompletableFuture<ServerResponse> unused =
+          answer.whenComplete((result, error) -> write(request, response, callback, result, error));
+      return true;
+    }
+
+    private CompletableFuture<ServerResponse> answerOrError(Request request) {
+      try {
+        return answer(request);
+      } catch (RuntimeException | OutOfMemoryError e) { // Also if a handler gets no thread.
+        return CompletableFuture.failedFuture(e);
+      }
+    }
+
+    /** Jetty would drop what follows a semicolon, but in Consul's API that is part of the name. */
+    private static String decodedPath(Request request) {
+      String sent = request.getHttpURI().getPath();
+      return sent.contains(";")
+          ? URIUtil.decodePath(sent.replace(";", "%3B"))
+          : request.getHttpURI().getDecodedPath();
+    }
+
+    private CompletableFuture<ServerResponse> answer(Request request) {
+      String path = decodedPath(request);
+      Map<String, List<String>> query = query(request);
+      // A proxy that lets only /ui/ pass may not see that /ui/../v1/ is another path.
+      if (PARENT.matcher(request.getHttpURI().getPath()).find()) {
+        throw new HttpException(400, "the path has the segment '..'; send it without");
+      }
+      String sent = request.getHttpURI().getPath();
+      String meant =
+          sent.contains("//")
+              ? sent.replaceAll("/+", "/")
+              : routes.containsKey(path + "/") && routesOf(path) == null ? sent + "/" : sent;
+      if (!meant.equals(sent)) {
+        return CompletableFuture.completedFuture(redirect(request, meant));
+      }
+      Route route = route(request.getMethod(), path);
+      Sender sender = sender(request, query);
+      checkSource(request, route.open() && path.endsWith(".js"));
+      if (!route.open() && token != null && !sender.allowed()) {
+        throw new HttpException(
+            403, "this needs the token of the API, in the header X-Consul-Token");
+      }
+      InetAddress client = client(request);
+      String method = request.getMethod();
+      CompletableFuture<byte[]> received =
+          method.equals("GET") || method.equals("HEAD")
+              ? CompletableFuture.completedFuture(new byte[0])
+              : body(request, route.maxBodyBytes());
+      HttpFields headers = request.getHeaders();
+      AbstractEndPoint connection = connection(request);
+      return received.thenCompose(
+          body -> {
+            active.add(connection);
+            return CompletableFuture.completedFuture(
+                    new ServerRequest(path, query, body, client, sender, waiting, headers::get))
+                .thenCompose(route.handler()::handle)
+                .whenComplete(
+                    (answer, error) -> {
+                      connection.notIdle();
+                      active.remove(connection);
+                    });
+          });
+    }
+
+    /**
+     * Answers a path with a slash too many or too few, as Consul does. Not for a change: many
+     * clients would repeat it as a GET, and take the answer for a success.
+     */
+    private static ServerResponse redirect(Request request, String path) {
+      String advice = "the path has a slash too many or too few; use " + path;
+      if (!request.getMethod().equals("GET") && !request.getMethod().equals("HEAD")) {
+        throw new HttpException(400, advice);
+      }
+      String query = request.getHttpURI().getQuery();
+      return ServerResponse.text(301, advice)
+          .with(Map.of("Location", query == null ? path : path + "?" + query));
+    }
+
+    private Sender sender(Request request, Map<String, List<String>> query) {
+      Sender sender =
+          connection(request) instanceof SocketConnector.Connection local
+              ? local.sender()
+              : Sender.UNKNOWN;
+      return token != null && !sender.trusted() && token.isIn(request, query)
+          ? sender.withToken()
+          : sender;
+    }
+
+    /** Returns the address of a client, the loopback address if it has none. */
+    private static InetAddress client(Request request) {
+      return request.getConnectionMetaData().getRemoteSocketAddress()
+              instanceof InetSocketAddress address
+          ? address.getAddress()
+          : InetAddress.getLoopbackAddress();
+    }
+
+    /** Returns the connection, with TLS the one that carries it. */
+    private static AbstractEndPoint connection(Request request) {
+      EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
+      return (AbstractEndPoint)
+          (endPoint instanceof EndPoint.Wrapper tls ? tls.unwrap() : endPoint);
+    }
+
+    private CompletableFuture<byte[]> body(Request request, int maxBytes) {
+      RequestBody body = new RequestBody(request, maxBytes);
+      CompletableFuture<byte[]> received = body.receive();
+      if (!received.isDone()) {
+        sending.add(
+            request,
+            body,
+            body.maxBytes(),
+            () ->
+                received.completeExceptionally(
+                    new HttpException(503, "too many clients send slowly; try again later")));
+        received.orTimeout(options.timeout().toMillis(), TimeUnit.MILLISECONDS);
+      }
+      return received.handle(
+          (bytes, error) -> {
+            sending.remove(request);
+            if (error instanceof HttpException rejected) {
+              throw rejected;
+            }
+            if (error != null) {
+              String reason =
+                  error instanceof TimeoutException
+                      ? "it did not come within " + options.timeout().toSeconds() + " s"
+                      : String.valueOf(error.getMessage());
+              throw new HttpException(400, "the body is incomplete: " + reason);
+            }
+            return bytes;
+          });
+    }
+
+    /** Returns the routes of a path by method; null if there are none. */
+    private @Nullable Map<String, Route> routesOf(String path) {
+      Map.Entry<String, Map<String, Route>> entry = routes.floorEntry(path);
+      while (entry != null && !matches(entry.getKey(), path)) {
+        entry = routes.lowerEntry(entry.getKey());
+      }
+      return entry == null ? null : entry.getValue();
+    }
+
+    private Route route(String method, String path) {
+      Map<String, Route> methods = routesOf(path);
+      if (methods == null) {
+        boolean hasPrefix = path.contains("/ui/") || path.endsWith("/ui");
+        throw new HttpException(
+            404,
+            "there is nothing at this path"
+                + (hasPrefix
+                    ? "; the dashboard is at /ui/, so a proxy must remove its prefix"
+                    : ""));
+      }
+      Route route = methods.get(method.equals("HEAD") ? "GET" : method);
+      if (route == null) {
+        throw new HttpException(405, "this path accepts " + String.join(", ", methods.keySet()));
+      }
+      return route;
+    }
+
+    private static boolean matches(String route, String path) {
+      boolean isFolder = route.length() > 1 && route.endsWith("/");
+      return isFolder ? path.startsWith(route) : path.equals(route);
+    }
+
+    private static Map<String, List<String>> query(Request request) {
+      Map<String, List<String>> query = new LinkedHashMap<>();
+      try {
+        for (Fields.Field field : Request.extractQueryParameters(request)) {
+          query.put(field.getName(), List.copyOf(field.getValues()));
+        }
+      } catch (RuntimeException e) {
+        throw new HttpException(400, "the query of the URL is not valid");
+      }
+      return query;
+    }
+
+    /**
+     * Rejects what a foreign web page has sent through the browser of a user on this machine. A
+     * page can also reach this port under a name of its own, so without a token only names count
+     * that no foreign page can have. It cannot reach a Unix socket.
+     *
+     * @param isScript whether it asks for a script that needs no token. Browsers request modules
+     *     with the page's origin, and behind a proxy that is not the host that arrives here
+     */
+    private void checkSource(Request request, boolean isScript) {
+      boolean isLocal = connection(request) instanceof SocketConnector.Connection;
+      if (tls != null && !request.isSecure() && !isLocal) {
+        throw new HttpException(400, "this port needs https");
+      }
+      HttpFields headers = request.getHeaders();
+      String origin = headers.get(HttpHeader.ORIGIN);
+      // Pictures and scripts of a page come without its origin. A link to the dashboard may do so.
+      boolean isEmbedded =
+          "cross-site".equals(headers.get("Sec-Fetch-Site"))
+              && !"navigate".equals(headers.get("Sec-Fetch-Mode"));
+      if (isEmbedded
+          || (origin != null
+              && !isScript
+              && !origin.endsWith("://" + headers.get(HttpHeader.HOST)))) {
+        throw new HttpException(403, "requests of other web pages are not allowed");
+      }
+      String host = Request.getServerName(request);
+      if (options.token().isEmpty()
+          && !isLocal
+          && host != null
+          && !ADDRESS.matcher(host).matches()
+          && host.indexOf('.') >= 0
+          && !host.endsWith(".localhost")) {
+        throw new HttpException(
+            403,
+            "unknown host name; use localhost or an IP address, or set a token (api.token_file),"
+                + " as a proxy in front of this port needs anyway");
+      }
+    }
+
+    private void write(
+        Request request,
+        Response response,
+        Callback callback,
+        @Nullable ServerResponse answer,
+        @Nullable Throwable error) {
+      ServerResponse sent = answer != null ? answer : failed(request, error);
+      response.setStatus(sent.status());
+      HttpFields.Mutable headers = response.getHeaders();
+      byte[] body = sent.body();
+      if (body.length >= MIN_COMPRESSED_BYTES) {
+        headers.put(HttpHeader.VARY, "Accept-Encoding");
+        if (acceptsGzip(request)) {
+          headers.put(HttpHeader.CONTENT_ENCODING, "gzip");
+          body = sent.compressed();
+        }
+      }
+      if (sent.status() != 304) { // There they would be about the body that the client has.
+        headers.put(HttpHeader.CONTENT_TYPE, sent.contentType());
+        headers.put(HttpHeader.CONTENT_LENGTH, body.length);
+      }
+      sent.headers().forEach((name, value) -> headers.put(new HttpField(name, value)));
+      if (token != null) {
+        token.answer(request).forEach((name, value) -> headers.put(new HttpField(name, value)));
+      }
+      send(request, response, body, callback);
+    }
+
+    /** Sends a body, and ends the connection of a client that reads too slowly. */
+    private void send(Request request, Response response, byte[] body, Callback callback) {
+      if (body.length <= SMALL_BYTES) {
+        response.write(true, BufferUtil.toBuffer(body), callback);
+        return;
+      }
+      Callback.Completable sent = new Callback.Completable();
+      new ResponseBody(response, body, sent).iterate();
+      if (!sent.isDone()) {
+        AbstractEndPoint connection = connection(request);
+        reading.add(sent, body, body.length, connection::close);
+        CompletableFuture<Void> unused =
+            sent.copy()
+                .orTimeout(READ_TIMEOUTS * options.timeout().toMillis(), TimeUnit.MILLISECONDS)
+                .whenComplete(
+                    (done, error) -> {
+                      if (error != null) {
+                        connection.close();
+                      }
+                    });
+      }
+      CompletableFuture<Void> unused =
+          sent.whenComplete(
+              (done, error) -> {
+                reading.remove(sent);
+                if (error == null) {
+                  callback.succeeded();
+                } else {
+                  callback.failed(error);
+                }
+              });
+    }
+
+    private static boolean acceptsGzip(Request request) {
+      for (String encoding : request.getHeaders().getQualityCSV(HttpHeader.ACCEPT_ENCODING)) {
+        if (encoding.equalsIgnoreCase("gzip")) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    private ServerResponse failed(Request request, @Nullable Throwable error) {
+      Throwable cause =
+          error instanceof CompletionException && error.getCause() != null
+              ? error.getCause()
+              : error;
+      if (cause instanceof HttpException rejected) {
+        ServerResponse answer =
+            ServerResponse.text(rejected.status(), String.valueOf(rejected.getMessage()));
+        return token == null || rejected.status() != 403
+            ? answer
+            : answer.with(
+                // A proxy's cache would give it to the next request too, which has the token.
+                Map.of(ApiToken.CHALLENGE, token.challenge(), "Cache-Control", "no-store"));
+      }
+      if (closing) { // The shutdown interrupts handlers and rejects their tasks.
+        return ServerResponse.text(503, STOPPING);
+      }
+      log.log(
+          Level.ERROR, "internal error in a request to " + request.getHttpURI().getPath(), cause);
+      return ServerResponse.text(500, "internal error; see the log of serf-handler");
+    }
+  }
+
+  /**
+   * Limits the number of connections, and of those among them that no handler answers: they send
+   * nothing, half a request, or read slowly. While all places are taken, new clients wait until
+   * such a connection makes no progress for a second, which is then closed. While there is none,
+   * this time gets shorter, and it grows again only while no client waits: otherwise a client would
+   * wait that long for each connection that is queued before it. So clients that send or read
+   * slowly cannot keep others away.
+   */
+  private final class ConnectionLimiter implements SelectorManager.AcceptListener {
+    private static final long MAX_PAUSE_MILLIS = 1000;
+    private static final long STEP_MILLIS = 50;
+
+    @GuardedBy("this")
+    private final Set<Object> open = new HashSet<>();
+
+    /** The time without progress after which a connection is closed, in milliseconds. */
+    @GuardedBy("this")
+    private long pause = MAX_PAUSE_MILLIS;
+
+    @GuardedBy("this")
+    private long lastAccepted = System.nanoTime();
+
+    /** Runs on the only thread that accepts connections. */
+    @Override
+    public synchronized void onAccepting(SelectableChannel channel) {
+      long quiet = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastAccepted);
+      pause = Math.min(MAX_PAUSE_MILLIS, pause + quiet / 5);
+      try {
+        while (isFull() && !closeIdle()) {
+          wait(STEP_MILLIS);
+          pause = Math.max(0, pause - STEP_MILLIS / 5);
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt(); // The server stops.
+      }
+      open.add(channel);
+      lastAccepted = System.nanoTime();
+    }
+
+    @GuardedBy("this")
+    private boolean isFull() {
+      int maxIdle = Math.max(MIN_IDLE, maxConnections / IDLE_SHARE);
+      return open.size() >= maxConnections || open.size() - active.size() >= maxIdle;
+    }
+
+    /** Closes the connection with the longest pause, if that is at least {@link #pause}. */
+    @GuardedBy("this")
+    private boolean closeIdle() {
+      AbstractEndPoint idle = null;
+      long longest = pause;
+      List<EndPoint> all = new ArrayList<>(port.getConnectedEndPoints());
+      if (socket != null) {
+        all.addAll(socket.getConnectedEndPoints());
+      }
+      for (EndPoint one : all) {
+        long idleFor = ((AbstractEndPoint) one).getIdleFor();
+        if (idleFor >= longest && one.isOpen() && !active.contains(one)) {
+          idle = (AbstractEndPoint) one;
+          longest = idleFor;
+        }
+      }
+      if (idle == null) {
+        return false;
+      }
+      idle.close();
+      return open.remove(idle.getTransport());
+    }
+
+    @Override
+    public void onAcceptFailed(SelectableChannel channel, Throwable reason) {
+      onClosed(channel);
+    }
+
+    @Override
+    public synchronized void onClosed(SelectableChannel channel) {
+      open.remove(channel);
+      notifyAll();
+    }
+  }
+
+  /** Writes the errors that Jetty itself finds, such as invalid requests, as one line of text. */
+  private final class PlainErrors extends ErrorHandler {
+    @Override
+    protected void generateResponse(
+        Request request,
+        Response response,
+        int code,
+        String message,
+        Throwable cause,
+        Callback callback) {
+      String text = message;
+      // Jetty reports a request whose connection it closes during the shutdown with status 500.
+      if (closing && code == 500) {
+        response.setStatus(503);
+        text = STOPPING;
+      }
+      response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain; charset=utf-8");
+      response.write(true, BufferUtil.toBuffer(text + "\n", UTF_8), callback);
+    }
+  }
+}

@@ -1,0 +1,176 @@
+package io.github.serfhandler.util.http;
+
+import java.io.IOException;
+import java.net.BindException;
+import java.net.ConnectException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.eclipse.jetty.io.ByteBufferPool;
+import org.eclipse.jetty.io.ManagedSelector;
+import org.eclipse.jetty.io.SocketChannelEndPoint;
+import org.eclipse.jetty.server.ConnectionFactory;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.IO;
+import org.eclipse.jetty.util.thread.Scheduler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Accepts connections at a Unix socket, where every user of the machine can connect.
+ *
+ * <p>The socket of a process that has crashed is replaced. That of a running one is not, and
+ * nothing else that is at this path. After the end the file is removed, unless another process has
+ * replaced it.
+ */
+final class SocketConnector extends ServerConnector {
+  private static final int TYPE = 0170000;
+  private static final int SOCKET = 0140000;
+
+  private final Path path;
+  private final SocketUsers users;
+  private volatile @Nullable ServerSocketChannel listening;
+  private @Nullable Object file;
+
+  SocketConnector(
+      Server server,
+      ByteBufferPool buffers,
+      ConnectionFactory protocol,
+      Path path,
+      SocketUsers users) {
+    super(server, null, null, buffers, 1, 1, protocol);
+    this.path = path;
+    this.users = users;
+  }
+
+  @Override
+  public void open() throws IOException {
+    if (isOpen()) {
+      return;
+    }
+    createFolder();
+    removeUnused();
+    ServerSocketChannel channel = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+    try {
+      channel.bind(UnixDomainSocketAddress.of(path), getAcceptQueueSize());
+      Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-rw-rw-"));
+      file = file();
+      listening = channel;
+    } catch (IOException e) {
+      channel.close();
+      throw e;
+    }
+  }
+
+  private void createFolder() throws IOException {
+    Path folder = path.toAbsolutePath().getParent();
+    if (folder != null && !Files.isDirectory(folder)) {
+      try {
+        Files.createDirectory(folder);
+      } catch (IOException e) {
+        throw new IOException(
+            "cannot create " + folder + "; create it for the user of serf-handler", e);
+      }
+    }
+  }
+
+  /** Removes the socket of a process that has ended without doing so itself. */
+  private void removeUnused() throws IOException {
+    try {
+      int mode = (int) Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS);
+      if ((mode & TYPE) != SOCKET) {
+        throw new IOException("there is something else than a socket at this path");
+      }
+    } catch (NoSuchFileException e) {
+      return;
+    }
+    if (isInUse()) {
+      throw new BindException("another process listens there");
+    }
+    Files.deleteIfExists(path);
+  }
+
+  private boolean isInUse() throws IOException {
+    try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+      channel.configureBlocking(false); // The other process may be stopped.
+      boolean unused = channel.connect(UnixDomainSocketAddress.of(path));
+      return true;
+    } catch (ConnectException e) {
+      return false;
+    }
+  }
+
+  /** Identifies the file, also after it was replaced by another one of the same name. */
+  private Object file() throws IOException {
+    return Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
+        .fileKey();
+  }
+
+  @Override
+  public boolean isOpen() {
+    ServerSocketChannel channel = listening;
+    return channel != null && channel.isOpen();
+  }
+
+  @Override
+  public void accept(int acceptor) throws IOException {
+    ServerSocketChannel channel = listening;
+    if (channel != null && channel.isOpen()) {
+      SocketChannel accepted = channel.accept();
+      accepted.configureBlocking(false);
+      getSelectorManager().accept(accepted);
+    }
+  }
+
+  @Override
+  public void close() {
+    ServerSocketChannel channel = listening;
+    listening = null;
+    if (channel != null) {
+      try {
+        if (file().equals(file)) {
+          Files.delete(path);
+        }
+      } catch (IOException e) {
+        // Somebody else has removed it.
+      }
+      IO.close(channel);
+    }
+  }
+
+  @Override
+  protected SocketChannelEndPoint newEndPoint(
+      SocketChannel channel, ManagedSelector selector, SelectionKey key) {
+    SocketChannelEndPoint connection = new Connection(channel, selector, key, getScheduler());
+    connection.setIdleTimeout(getIdleTimeout());
+    return connection;
+  }
+
+  /** A connection that knows its user. */
+  final class Connection extends SocketChannelEndPoint {
+    private volatile @Nullable Sender sender;
+
+    private Connection(
+        SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler) {
+      super(channel, selector, key, scheduler);
+    }
+
+    /** Returns who has connected, as it was at the first request. */
+    Sender sender() {
+      Sender known = sender;
+      if (known == null) {
+        known = users.sender(getChannel());
+        sender = known;
+      }
+      return known;
+    }
+  }
+}

@@ -1,0 +1,141 @@
+package io.github.serfhandler.cluster;
+
+import static io.github.serfhandler.catalog.Fixtures.member;
+import static io.github.serfhandler.client.MemberStatus.ALIVE;
+import static io.github.serfhandler.client.MemberStatus.FAILED;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.testkit.FakeAgent;
+import io.github.serfhandler.testkit.Records;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(600)
+class SerfOnlyNodesTest {
+  private static final List<String> PLAIN = IntStream.range(0, 9).mapToObj(i -> "db" + i).toList();
+
+  private static final long UNTIL = Long.MAX_VALUE;
+
+  private final FakeAgent agent = FakeAgent.start();
+  private final SerfClient client =
+      SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
+
+  /** Only web1 has the tag; the serf-handler on old has answered it. */
+  private final Catalog members = cluster(PLAIN);
+
+  private final KnownNodes known =
+      KnownNodes.NONE
+          .next("web1", members, false, 0)
+          .answering(List.of("old"))
+          .asked(List.of(), PLAIN, UNTIL);
+
+  @AfterEach
+  void close() {
+    client.close();
+    agent.close();
+  }
+
+  private static Catalog cluster(List<String> plain) {
+    List<Member> all = new ArrayList<>();
+    all.add(member("web1", "10.0.0.1", ALIVE, "record=abc"));
+    all.add(member("old", "10.0.0.2", ALIVE));
+    plain.forEach(name -> all.add(member(name, "10.0.1." + all.size(), ALIVE)));
+    return Catalog.of(all);
+  }
+
+  /** Returns what a command on a node without a resident agent finds. */
+  private Set<String> findWith(byte[] answer) {
+    agent.on(
+        "query",
+        exchange -> {
+          exchange.reply();
+          if (answer.length > 0) {
+            exchange.reply(Records.response("web1", answer));
+          }
+          exchange.reply(Records.done());
+        });
+    return SerfOnlyNodes.find(client, "db0", members, KnownNodes.NONE);
+  }
+
+  @Test
+  void readsWhatTheResidentAgentHasSaved() {
+    assertThat(SerfOnlyNodes.find(client, "web1", members, known)).hasSameElementsAs(PLAIN);
+    assertThat(SerfOnlyNodes.find(client, "web1", cluster(List.of("db0", "new")), known))
+        .containsExactly("db0");
+    assertThat(agent.requests("query")).isEmpty();
+  }
+
+  @Test
+  void needsASilenceThatHasNotExpired() {
+    KnownNodes unasked = KnownNodes.NONE.next("web1", members, false, 0);
+    assertThat(SerfOnlyNodes.of(members, unasked, 0)).isEmpty();
+    KnownNodes asked = unasked.asked(List.of(), List.of("db1"), 100);
+    assertThat(SerfOnlyNodes.of(members, asked, 99)).containsExactly("db1");
+    assertThat(SerfOnlyNodes.of(members, asked, 100)).isEmpty();
+  }
+
+  @Test
+  void oneAnswerCountsMoreThanAnySilence() {
+    KnownNodes later =
+        known
+            .asked(List.of("db1"), List.of(), 0)
+            .answering(List.of("db2"))
+            .asked(List.of(), PLAIN, UNTIL);
+    KnownNodes saved = KnownNodes.parse(JsonValue.parse(later.json().compact()));
+    assertThat(SerfOnlyNodes.of(members, saved, 0)).hasSize(7).doesNotContain("db1", "db2");
+    assertThat(saved.hasHandler("db1")).as("status does not miss an earlier version").isFalse();
+  }
+
+  @Test
+  void forgetsTheSilenceOfANodeThatWasAwayOrHasMoved() {
+    Catalog changed =
+        Catalog.of(
+            List.of(
+                member("db0", "10.0.1.2", FAILED),
+                member("db1", "10.0.9.9", ALIVE),
+                member("db2", "10.0.1.4", ALIVE)));
+    assertThat(SerfOnlyNodes.of(changed, known, 0)).containsExactly("db2");
+    KnownNodes back = known.next("web1", changed, false, 1).next("web1", members, false, 2);
+    assertThat(SerfOnlyNodes.of(members, back, 2)).containsExactly("db2");
+  }
+
+  @Test
+  void believesTheTagBeforeItsNodeHasAnswered() {
+    KnownNodes early =
+        KnownNodes.NONE
+            .next("old", members, false, 0)
+            .asked(List.of(), PLAIN, UNTIL)
+            .asked(List.of(), List.of("web1"), UNTIL);
+    assertThat(SerfOnlyNodes.find(client, "old", members, early)).hasSameElementsAs(PLAIN);
+  }
+
+  @Test
+  void asksANodeWithTheTagIfNothingIsSaved() {
+    assertThat(findWith(SerfOnlyNodes.answer(members, known, 0))).hasSameElementsAs(PLAIN);
+    assertThat(agent.requests("query").get(0).field("FilterNodes")).isEqualTo(List.of("web1"));
+  }
+
+  @Test
+  void knowsNoneWithoutAnAnswer() {
+    assertThat(findWith(new byte[0])).isEmpty();
+    assertThat(findWith("another program".getBytes(UTF_8))).isEmpty();
+    assertThat(findWith("[1]".getBytes(UTF_8))).isEmpty();
+  }
+
+  @Test
+  void doesNotAnswerWithAPartOfTheNodes() {
+    List<String> many = IntStream.range(0, 200).mapToObj(i -> "app" + i).toList();
+    assertThat(SerfOnlyNodes.answer(cluster(many), known, 0)).isEmpty();
+  }
+}

@@ -1,0 +1,77 @@
+package io.github.serfhandler.cluster.reachability;
+
+import static io.github.serfhandler.client.MemberStatus.ALIVE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.client.Member;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class ConsumerVerdictTest {
+  private static final String CLOSED = "it does not reach shop/web at 127.0.0.1:80: no answer";
+  private static final Instance WEB =
+      ReachabilityTrackerTest.snapshot(
+              new Member(
+                  "web1", InetAddress.getLoopbackAddress(), 1, Map.of("svc", "shop/web:80"), ALIVE))
+          .view()
+          .instances("shop", "web")
+          .get(0);
+
+  private final Map<String, List<ConsumerReport>> uses = new HashMap<>();
+  private final Map<String, String> reasons = new HashMap<>();
+
+  private void user(String node, String reason, boolean isGuess, Map<String, String> unreached) {
+    int reached = 2 - unreached.size();
+    uses.put(
+        node,
+        List.of(
+            new ConsumerReport(
+                node, "", "shop/web", 2, reached, new TreeMap<>(unreached), isGuess, false)));
+    reasons.put(node, reason);
+  }
+
+  private String failure(String... silent) {
+    return ConsumerVerdict.failure(
+        WEB, new ConsumerReports(uses, Set.of(), Set.of(silent)), reasons);
+  }
+
+  @Test
+  void failsIfNoUserReachesIt() {
+    assertThat(failure()).as("without users").isEmpty();
+    user("lb1", CLOSED, false, Map.of());
+    user("admin1", "", /* isGuess= */ true, Map.of());
+    assertThat(failure())
+        .isEqualTo(
+            "lb1 does not reach shop/web at 127.0.0.1:80, and no other user does: no answer; open"
+                + " its port in the firewall, and check the network between the nodes");
+    assertThat(failure("lb2")).as("a silent node may reach it").isEmpty();
+    user("lb2", "it does not reach shop/db at 127.0.0.1:1: x", false, Map.of("web1", "no answer"));
+    assertThat(failure()).startsWith("lb1, lb2 do not reach shop/web");
+  }
+
+  @Test
+  void doesNotFailIfOneUserMayReachIt() {
+    user("lb1", CLOSED, false, Map.of("web1", "no answer"));
+    for (String reason :
+        List.of(
+            "",
+            "haproxy.cfg is rejected by its check",
+            CLOSED.replace("no answer", "connecting"),
+            CLOSED.replace(":80", ":81"))) {
+      user("lb2", reason, false, Map.of("web1", "no answer"));
+      assertThat(failure()).as(reason).isEmpty();
+    }
+  }
+
+  @Test
+  void believesTheCheckOfALoadBalancer() {
+    user("lb1", "it does not reach shop/web: it answers with the status 503", false, Map.of());
+    assertThat(failure()).endsWith("503; see each step there: serf-handler why shop/web");
+  }
+}

@@ -1,0 +1,237 @@
+package io.github.serfhandler.cluster.reachability;
+
+import static io.github.serfhandler.catalog.Fixtures.member;
+import static io.github.serfhandler.client.MemberStatus.ALIVE;
+import static io.github.serfhandler.client.MemberStatus.FAILED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
+import io.github.serfhandler.cluster.reachability.ReachabilityTracker.Target;
+import io.github.serfhandler.cluster.reachability.ServiceDependencies.Use;
+import io.github.serfhandler.files.Unreached;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+public class ReachabilityTrackerTest {
+  private static final long SECOND = 1_000_000_000L;
+  private static final Use NGINX = new Use("nginx", false, false);
+  private static final Use HAPROXY = new Use("HAProxy", /* isChecked= */ true, false);
+  private static final Use ASKED = new Use("", false, /* isGuess= */ true);
+
+  private final ReachabilityTracker reach = new ReachabilityTracker(new Random(1));
+  private final Set<String> closed = new HashSet<>();
+  private final List<String> connections = new ArrayList<>();
+  private long now;
+
+  public static Snapshot snapshot(Member... members) {
+    Catalog catalog = Catalog.of(List.of(members));
+    return new Snapshot(
+        "lb1", catalog, catalog.view(ProductSubscription.of(List.of("shop"), List.of())), Map.of());
+  }
+
+  private static Member web(int number, String... tags) {
+    return member(
+        "web" + number,
+        "10.0.0." + number,
+        ALIVE,
+        tags.length == 0 ? new String[] {"svc=shop/web:80"} : tags);
+  }
+
+  private void follow(Use use, Member... members) {
+    reach.follow(snapshot(members), Map.of("shop/web", use), now);
+  }
+
+  /** Lets time pass, and returns the connections that were made. */
+  private List<String> run(int seconds) {
+    connections.clear();
+    for (long end = now + seconds * SECOND; now < end; ) {
+      now += SECOND / 10;
+      for (Target target : reach.due(10, now)) {
+        String node = target.instance().node();
+        connections.add(node + ":" + target.instance().port());
+        reach.tried(target, closed.contains(node) ? "connection refused" : "", now);
+      }
+    }
+    return List.copyOf(connections);
+  }
+
+  private ConsumerReport use() {
+    return reach.uses(now).get(0);
+  }
+
+  private List<Doubt> doubts(String node, int maxSeconds) {
+    return reach.doubts(instance -> instance.node().equals(node), maxSeconds * SECOND, now);
+  }
+
+  @Test
+  void connectsOnceToWhatIsNewHasMovedOrHasComeBack() {
+    follow(NGINX, web(1), web(2), web(3, "svc=shop/db:5432"));
+    assertThat(run(3600)).containsExactlyInAnyOrder("web1:80", "web2:80");
+    follow(NGINX, web(1), web(2, "svc=shop/web:81"));
+    assertThat(run(60)).containsExactly("web2:81");
+    follow(NGINX, web(1, "svc=shop/web:80", "down=shop/web"), web(2, "svc=shop/web:81"));
+    assertThat(run(60)).isEmpty();
+    follow(NGINX, web(1), web(2, "svc=shop/web:81"));
+    assertThat(run(60)).containsExactly("web1:80");
+    assertThat(use()).isEqualTo(reached("nginx", 2));
+  }
+
+  @Test
+  void leavesAloneWhatTakesNoConnections() {
+    follow(
+        NGINX,
+        web(1, "svc=shop/web"),
+        web(2, "svc=shop/web:53/udp"),
+        web(3, "svc=shop/web:80", "shop.web.check=off"),
+        member("web4", "10.0.0.4", FAILED, "svc=shop/web:80"));
+    assertThat(run(60)).isEmpty();
+    assertThat(reach.uses(now)).isEmpty();
+  }
+
+  @Test
+  void namesAnInstanceThatFailsForLongerThanARestartUntilItIsMended() {
+    closed.add("web2");
+    follow(NGINX, web(1), web(2));
+    assertThat(run(9)).hasSize(5);
+    assertThat(use().isWell()).isTrue();
+    assertThat(use().isInDoubt()).isTrue();
+    assertThat(run(2)).containsExactly("web2:80");
+    assertThat(use().unreached()).isEqualTo(Map.of("web2", "connection refused"));
+    assertThat(use().reached()).isOne();
+    assertThat(run(600)).hasSize(60);
+
+    closed.clear();
+    assertThat(run(600)).containsExactly("web2:80");
+    assertThat(use().isWell()).isTrue();
+    assertThat(use().isInDoubt()).isFalse();
+  }
+
+  @Test
+  void namesTheAddressOfAContainerThatOnlyItsOwnMachineReaches() {
+    closed.add("web1");
+    follow(NGINX, web(1, "svc=shop/web:172.17.0.3:80"));
+    List<String> unused = run(20);
+    assertThat(use().problem(List.of()))
+        .hasToString(
+            "lb1: nginx reaches 0 of 1 instance of shop/web: web1: connection refused at 172.17.0.3;"
+                + " announce an address that other machines reach, or open the way to this one");
+  }
+
+  @Test
+  void forgetsAMachineThatWasRemoved() {
+    closed.add("web2");
+    follow(NGINX, web(1), web(2));
+    List<String> unused = run(20);
+    follow(NGINX, web(1));
+    assertThat(use()).isEqualTo(reached("nginx", 1));
+    assertThat(run(60)).isEmpty();
+  }
+
+  @Test
+  void believesALoadBalancerThatChecksItself() {
+    closed.add("web2"); // Only for this process.
+    follow(HAPROXY, web(1), web(2));
+    List<String> unused = run(20);
+    assertThat(use().isInDoubt()).isTrue();
+    assertThat(doubts("web2", 60)).singleElement().returns(false, Doubt::isFailure);
+    unused = run(10);
+    assertThat(use()).isEqualTo(reached("HAProxy", 2));
+    assertThat(doubts("web2", 60)).isEmpty();
+
+    closed.add("web1"); // Long after the last connection.
+    reach.told(
+        List.of(new Unreached("shop/web", new TreeMap<>(Map.of("web1", "no answer")), false)), now);
+    assertThat(use().unreached()).isEqualTo(Map.of("web1", "no answer"));
+    unused = run(30);
+    assertThat(doubts("web1", 60))
+        .containsExactly(
+            new Doubt("web1", "shop/web at 10.0.0.1:80: connection refused", 29, true));
+  }
+
+  @Test
+  void provesOnlyWithAConnectionThatIsNewEnough() {
+    follow(NGINX, web(1), web(2));
+    List<String> unused = run(60);
+    assertThat(doubts("web1", 120)).isEmpty();
+    assertThat(doubts("web1", 5))
+        .containsExactly(new Doubt("web1", "shop/web at 10.0.0.1:80: connecting", 0, false));
+    assertThat(run(2)).containsExactly("web1:80");
+    assertThat(doubts("web1", 5)).isEmpty();
+  }
+
+  @Test
+  void remembersOverARestartSinceWhenAnInstanceFails() {
+    closed.add("web2");
+    follow(NGINX, web(1), web(2));
+    List<String> unused = run(100);
+    follow(NGINX, web(1));
+    unused = run(20);
+    follow(NGINX, web(1), web(2));
+    assertThat(use().isWell()).as("it may work now").isTrue();
+    unused = run(1);
+    assertThat(doubts("web2", 5)).singleElement().returns(120L, Doubt::seconds);
+  }
+
+  @Test
+  void doubtsThatItIsMeantToReachWhatItHasNeverReached() {
+    closed.addAll(List.of("web1", "web2"));
+    follow(ASKED, web(1), web(2));
+    List<String> unused = run(20);
+    assertThat(use().isGuess()).isTrue();
+    assertThat(doubts("web1", 5)).isEmpty();
+    closed.remove("web2");
+    unused = run(20);
+    assertThat(use().isGuess()).isFalse();
+    assertThat(doubts("web1", 60)).singleElement().returns(true, Doubt::isFailure);
+  }
+
+  @Test
+  void servesWhoWaitsBeforeTheManyInstancesOfAStart() {
+    Member[] all = new Member[200];
+    for (int i = 0; i < all.length; i++) {
+      all[i] = web(i + 1);
+    }
+    follow(NGINX, all);
+    now += SECOND;
+    assertThat(doubts("web150", 5)).hasSize(1);
+    assertThat(reach.due(10, now)).hasSize(10).first().returns("web150", t -> t.instance().node());
+  }
+
+  @Test
+  void findsAPortThatWasClosedLaterWhenSomebodyWantsAProof() {
+    follow(NGINX, web(1), web(2));
+    List<String> unused = run(60);
+    closed.add("web2");
+    assertThat(run(60)).isEmpty();
+    assertThat(reach.prove("admin1", SECOND, now)).isTrue();
+    assertThat(run(1)).containsExactlyInAnyOrder("web1:80", "web2:80");
+    assertThat(reach.prove("admin1", 2 * SECOND, now)).isFalse();
+    assertThat(use().isInDoubt()).isTrue();
+  }
+
+  @Test
+  void provesFiftyOfManyInstancesAndFirstThoseOfTheAsker() {
+    follow(NGINX, IntStream.rangeClosed(1, 200).mapToObj(i -> web(i)).toArray(Member[]::new));
+    List<String> unused = run(60);
+    assertThat(reach.prove("web150", SECOND, now)).isTrue();
+    assertThat(run(10)).hasSize(50).contains("web150:80");
+    assertThat(reach.prove("web150", 11 * SECOND, now)).as("its next question").isFalse();
+    assertThat(reach.prove("admin1", 11 * SECOND, now)).as("another asker").isTrue();
+  }
+
+  private static ConsumerReport reached(String program, int instances) {
+    return new ConsumerReport(
+        "lb1", program, "shop/web", instances, instances, new TreeMap<>(), false, false);
+  }
+}

@@ -1,0 +1,114 @@
+package io.github.serfhandler.cluster.rollout;
+
+import static io.github.serfhandler.testing.FrozenMessages.FOURTH;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PublicKey;
+import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.config.Trust;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.testing.FrozenMessages.Message;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Reads and writes the messages about rolling updates of released nodes. */
+class FrozenRolloutMessagesTest {
+  private static final Key LIMITS = new Key("shop", "limits");
+
+  private static BatchQuery query(String part) {
+    return BatchQuery.parse(FOURTH.find(BatchQuery.NAME, "query", part).bytes()).query();
+  }
+
+  private static BatchResponse response(String part) {
+    return BatchResponse.parse(FOURTH.find(BatchQuery.NAME, "response", part).bytes());
+  }
+
+  @Test
+  void writesTheSameMessages() {
+    for (Message frozen : FOURTH.all(BatchQuery.NAME, "query")) {
+      BatchQuery.Signed signed = BatchQuery.parse(frozen.bytes());
+      assertThat(signed.query().payload(signed.signature()))
+          .asString(UTF_8)
+          .isEqualTo(frozen.text());
+    }
+    for (Message frozen : FOURTH.all(BatchQuery.NAME, "response")) {
+      assertThat(BatchResponse.parse(frozen.bytes()).payload())
+          .asString(UTF_8)
+          .isEqualTo(frozen.text());
+    }
+  }
+
+  @Test
+  void readsTheBatchOfTheCanary() {
+    BatchQuery canary = query("\"n\":1");
+    assertThat(canary.update())
+        .isEqualTo(Update.of(LIMITS, 2, JsonValue.parse("{\"x\":2}").asObject()));
+    assertThat(canary.progress()).isEqualTo(new RolloutProgress(LIMITS, 2, 1, 3, "m1", false));
+    assertThat(canary.timeout()).isEqualTo(Duration.ofMinutes(2));
+    assertThat(
+            Stream.of("m1", "m2", "m3")
+                .filter(node -> canary.window().lendsTo(Window.position(node, LIMITS, true))))
+        .containsExactly("m2");
+  }
+
+  @Test
+  void readsARollbackALongContentAndSeveralKeys() {
+    assertThat(query(" 0\"").window().isReturn()).isTrue();
+    assertThat(query("\"long\"").isOffered()).isTrue();
+    assertThat(query("\"+\"").parts())
+        .extracting(part -> part.key().name())
+        .containsExactly("set-a", "set-b");
+  }
+
+  @Test
+  void verifiesTheSignature() {
+    Trust trust = Trust.of(List.of(PublicKey.parse(FOURTH.read("public-key.txt").strip())));
+    BatchQuery.Signed signed =
+        BatchQuery.parse(FOURTH.find(BatchQuery.NAME, "query", "\"n\":1").bytes());
+    BatchQuery query = signed.query();
+    trust.checkTurn(query.key(), query.version(), query.signedText(), signed.signature());
+  }
+
+  @Test
+  void readsTheResponses() {
+    assertThat(
+            FOURTH.all(BatchQuery.NAME, "response").stream()
+                .map(frozen -> BatchResponse.parse(frozen.bytes()).state()))
+        .contains(
+            BatchResponse.State.READY,
+            BatchResponse.State.LENT,
+            BatchResponse.State.FETCHING,
+            BatchResponse.State.BUSY,
+            BatchResponse.State.OTHER);
+    assertThat(response("returned"))
+        .isEqualTo(
+            new BatchResponse(
+                BatchResponse.State.RETURNED,
+                true,
+                0,
+                -1,
+                "the command for changes of shop/limits failed: sh status 1",
+                true,
+                false));
+    assertThat(response("rejected"))
+        .isEqualTo(
+            new BatchResponse(
+                BatchResponse.State.REJECTED,
+                false,
+                0,
+                -1,
+                "check failed (status 1)",
+                false,
+                true));
+    assertThat(
+            BatchResponse.parse(FOURTH.find("config_updated", "response", "error: check").bytes()))
+        .isEqualTo(
+            new BatchResponse(
+                BatchResponse.State.REJECTED, false, 0, -1, "check failed (status 1)"));
+  }
+}

@@ -1,0 +1,703 @@
+package io.github.serfhandler.cluster.rollout;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.github.serfhandler.cluster.rollout.BatchResponse.State;
+import io.github.serfhandler.config.Announcement;
+import io.github.serfhandler.config.Authorship;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.PublicKey;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.config.RolloutProgress.Place;
+import io.github.serfhandler.config.Trust;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.publish.SigningKey;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.managed.ManagedFiles;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckOptions;
+import io.github.serfhandler.service.check.CheckSpec;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.testing.RecordingLog;
+import io.github.serfhandler.testkit.ManualClock;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** One node with a service that reports its own state. */
+class NodeRolloutsTest {
+  private static final Key KEY = new Key("shop", "db");
+  private static final Window ALL = new Window(Window.FIRST, Window.LAST, Window.LAST);
+  private static final Window NOBODY = new Window(Window.FIRST, Window.LAST, Window.FIRST);
+
+  /** The turn of nodes before this one. */
+  private static final Window OTHERS = new Window(Window.FIRST, "00", "00");
+
+  @TempDir Path folder;
+
+  private final ManualClock clock = ManualClock.create();
+  private final long start = clock.millis();
+  private final LongSupplier nanos = () -> (clock.millis() - start) * 1_000_000;
+  private final RecordingLog log = new RecordingLog();
+  private final LocalServices services = new LocalServices(clock);
+  private ManagedFiles files;
+  private Replica replica;
+  private NodeRollouts node;
+
+  private static Update update(long number) {
+    return Update.of(KEY, number, JsonObject.builder().put("port", number).build());
+  }
+
+  @BeforeEach
+  void publish() throws InterruptedException {
+    services
+        .registrar()
+        .register(
+            new LocalService(
+                "web",
+                "shop",
+                "web",
+                8080,
+                null,
+                List.of(),
+                Map.of(),
+                List.of(
+                    new CheckSpec(
+                        "ttl",
+                        "ttl",
+                        CheckKind.TTL,
+                        List.of(),
+                        Duration.ofHours(1),
+                        Duration.ofSeconds(1),
+                        1,
+                        1,
+                        Duration.ZERO,
+                        HealthStatus.PENDING,
+                        CheckOptions.NONE)),
+                false));
+    report(HealthStatus.PASSING);
+    files = ManagedFiles.start(List.of(), new FileStore(clock, notice -> {}), folder, log);
+    open(Trust.EVERYONE);
+    replica.apply(update(1), "event");
+  }
+
+  private void open(Trust trust) throws InterruptedException {
+    ConfigStore store =
+        new ConfigStore(folder, new FileStore(clock, notice -> {}), clock, 10, log::add);
+    replica =
+        new Replica(
+            store,
+            trust,
+            update ->
+                update.version().number() == 13 ? Optional.of("/port: type") : Optional.empty());
+    node =
+        new NodeRollouts(
+            replica, new NodeEffects(files, key -> true, services), clock, nanos, log, false);
+  }
+
+  @AfterEach
+  void close() {
+    node.close();
+    files.close();
+  }
+
+  private void report(HealthStatus status) {
+    assertThat(services.registrar().report("ttl", status, "says " + status)).isTrue();
+  }
+
+  private static BatchQuery query(long number, Window window) {
+    Update update = update(number);
+    return new BatchQuery(
+        KEY,
+        update.version(),
+        update.content(),
+        window,
+        1,
+        "db1",
+        "a",
+        Duration.ofMinutes(1),
+        0,
+        0);
+  }
+
+  private BatchResponse send(long number, Window window) throws InterruptedException {
+    return BatchResponse.parse(
+        node.answer(query(number, window).payload(Optional.empty()), "web1"));
+  }
+
+  private void assertShows(long number) {
+    assertThat(KEY.file(folder)).hasBinaryContent(update(number).fileBytes());
+  }
+
+  @Test
+  void usesAVersionAndSaysWhetherItWorks() throws Exception {
+    assertThat(send(2, Window.QUESTION).state()).isEqualTo(State.READY);
+    assertThat(send(2, Window.QUESTION).usesKey()).isTrue();
+    assertShows(1);
+    assertThat(send(2, ALL).state()).isEqualTo(State.LENT);
+    assertShows(2);
+    node.step();
+    assertThat(send(2, ALL).reason())
+        .isEqualTo("the check ttl of shop/web:8080 has not passed yet");
+    report(HealthStatus.PASSING);
+    node.step();
+    clock.advance(Duration.ofSeconds(5));
+    assertThat(send(2, ALL).seconds()).isEqualTo(5);
+    replica.apply(update(2), "event");
+    node.step();
+    assertThat(node.lent()).isEmpty();
+    assertThat(send(2, ALL).reason()).isEqualTo("somebody has published version 2 by now");
+    assertShows(2);
+  }
+
+  private BatchResponse sendJointly(List<Update> updates, Window window)
+      throws InterruptedException {
+    Update joint = new ChangeSet(updates).asUpdate(2);
+    Optional<JsonObject> content = window.needsContent() ? joint.content() : Optional.empty();
+    BatchQuery query =
+        new BatchQuery(
+            joint.key(),
+            joint.version(),
+            content,
+            window,
+            1,
+            "db1",
+            "a",
+            Duration.ofMinutes(1),
+            0,
+            0);
+    return BatchResponse.parse(node.answer(query.payload(Optional.empty()), "web1"));
+  }
+
+  @Test
+  void usesSeveralKeysTogetherAndGivesThemBackTogether() throws Exception {
+    Key web = new Key("shop", "web");
+    replica.apply(Update.of(web, 1, JsonObject.EMPTY), "event");
+    Update other = Update.of(web, 2, JsonObject.builder().put("a", 1).build());
+    List<Update> both = List.of(update(2), other);
+    assertThat(sendJointly(both, Window.QUESTION).state()).isEqualTo(State.READY);
+    assertThat(sendJointly(both, Window.QUESTION).state()).as("asked again").isEqualTo(State.READY);
+    assertThat(sendJointly(both, ALL).state()).isEqualTo(State.LENT);
+    assertShows(2);
+    assertThat(web.file(folder)).hasBinaryContent(other.fileBytes());
+    node.step();
+    report(HealthStatus.PASSING);
+    node.step();
+    clock.advance(Duration.ofSeconds(5));
+    assertThat(sendJointly(both, ALL).seconds()).isEqualTo(5);
+    Update third = Update.of(new Key("shop", "new"), 2, JsonObject.EMPTY);
+    List<Update> more = List.of(update(2), other, third);
+    assertThat(sendJointly(more, Window.QUESTION).hasPart()).isTrue();
+    assertThat(sendJointly(both, Window.QUESTION).hasPart()).isFalse();
+    report(HealthStatus.CRITICAL);
+    node.step();
+    BatchResponse answer = sendJointly(both, NOBODY);
+    assertThat(answer.state()).isEqualTo(State.RETURNED);
+    assertThat(answer.reason()).isEqualTo("db: shop/web:8080 is critical: says CRITICAL");
+    assertThat(answer.isFaulty()).as("each may work alone").isFalse();
+    assertShows(1);
+    assertThat(web.file(folder)).hasContent("{\n    \"_version\": 1\n}");
+    assertThat(send(3, ALL).state()).isEqualTo(State.LENT);
+  }
+
+  @Test
+  void givesBackWhatBreaksAService() throws Exception {
+    send(2, ALL);
+    node.step();
+    report(HealthStatus.PASSING);
+    node.step();
+    report(HealthStatus.CRITICAL);
+    node.step();
+    assertShows(1);
+    BatchResponse answer = send(2, ALL);
+    assertThat(answer.state()).isEqualTo(State.RETURNED);
+    assertThat(answer.reason()).isEqualTo("shop/web:8080 is critical: says CRITICAL");
+    assertThat(answer.seconds()).isEqualTo(-1);
+    assertShows(1);
+    assertThat(log.visibleLines()).hasSize(2);
+  }
+
+  @Test
+  void goesBackAsSoonAsItCanWrite() throws Exception {
+    send(2, ALL);
+    node.step();
+    report(HealthStatus.PASSING);
+    node.step();
+    Path lock = folder.resolve(".serf-handler/config.lock");
+    Files.delete(lock);
+    Files.createDirectory(lock); // Now nothing can be written.
+    report(HealthStatus.CRITICAL);
+    for (int i = 0; i < 3; i++) {
+      node.step();
+      assertThat(send(2, ALL).seconds()).isEqualTo(-1);
+    }
+    assertShows(2);
+    assertThat(log.visibleLines()).hasSize(2);
+    Files.delete(lock);
+    node.step();
+    assertShows(1);
+    assertThat(send(2, ALL).reason()).isEqualTo("shop/web:8080 is critical: says CRITICAL");
+  }
+
+  private void sendProgress(long number, Window window, long having) throws InterruptedException {
+    BatchQuery query = query(number, window);
+    BatchQuery full =
+        new BatchQuery(
+            KEY,
+            query.version(),
+            query.content(),
+            window,
+            query.turn(),
+            query.from(),
+            query.publisher(),
+            query.timeout(),
+            having,
+            20);
+    byte[] unused = node.answer(full.payload(Optional.empty()), "web1");
+    node.step();
+  }
+
+  @Test
+  void tellsItsOwnPartInARollout() throws Exception {
+    sendProgress(2, OTHERS, 7);
+    Place waiting = node.progress().get(0).place();
+    assertThat(waiting.turn()).isEqualTo(Place.WAITS);
+    assertThat(waiting.position())
+        .isIn(Window.position("web1", KEY, true), Window.position("web1", KEY, false));
+    sendProgress(2, ALL, 8);
+    assertThat(node.progress().get(0).place()).isEqualTo(new Place(waiting.position(), 1));
+    sendProgress(2, NOBODY, 3);
+    RolloutProgress back = node.progress().get(0);
+    assertThat(back.place()).isEqualTo(new Place(waiting.position(), Place.RETURNED));
+    assertThat(RolloutProgress.parse(back.json())).isEqualTo(back);
+  }
+
+  @Test
+  void knowsWhatIsOnItsWayUntilItIsPublished() throws Exception {
+    sendProgress(2, Window.QUESTION, 0);
+    assertThat(node.progress()).isEmpty();
+    sendProgress(2, OTHERS, 7);
+    assertThat(node.progress())
+        .singleElement()
+        .hasToString("shop/db version 2 is on its way: 7 of 20 nodes, from db1");
+    sendProgress(2, NOBODY, 3);
+    assertThat(node.progress())
+        .singleElement()
+        .hasToString("shop/db version 2 is taken back from the nodes that have it");
+    clock.advance(Duration.ofSeconds(10));
+    node.step();
+    assertThat(node.progress()).isEmpty();
+    sendProgress(2, OTHERS, 20);
+    replica.apply(update(2), "event");
+    node.step();
+    assertThat(node.progress()).isEmpty();
+    assertThat(node.problems()).isEmpty();
+  }
+
+  /** Together they could restart more instances than a turn may. */
+  @Test
+  void oneKeyOfAProductWaitsForAnother() throws Exception {
+    BatchQuery query = query(1, Window.QUESTION);
+    BatchQuery other =
+        new BatchQuery(
+            new Key("shop", "other"),
+            query.version(),
+            query.content(),
+            Window.QUESTION,
+            1,
+            "db2",
+            "b",
+            query.timeout(),
+            0,
+            0);
+    sendProgress(2, OTHERS, 7);
+    BatchResponse busy = BatchResponse.parse(node.answer(other.payload(Optional.empty()), "web1"));
+    assertThat(busy.state()).isEqualTo(State.BUSY);
+    assertThat(busy.reason())
+        .startsWith("shop/db version 2 is on its way, from db1; wait for it, or end it: ");
+    replica.apply(update(2), "event");
+    BatchResponse ready = BatchResponse.parse(node.answer(other.payload(Optional.empty()), "web1"));
+    assertThat(ready.state()).isEqualTo(State.READY);
+  }
+
+  private State ask(String name) throws InterruptedException {
+    Update update = Update.of(new Key("shop", name), 2, JsonObject.builder().put("a", 2).build());
+    BatchQuery question =
+        new BatchQuery(
+            update.key(),
+            update.version(),
+            update.content(),
+            Window.QUESTION,
+            0,
+            "db1",
+            name,
+            Duration.ofMinutes(1),
+            0,
+            0);
+    return BatchResponse.parse(node.answer(question.payload(Optional.empty()), "web1")).state();
+  }
+
+  /** Two people type both in the same second. */
+  @Test
+  void ofTwoKeysThatBeginTogetherOneGoesOn() throws Exception {
+    for (String name : List.of("early", "late")) {
+      replica.apply(Update.of(new Key("shop", name), 1, JsonObject.EMPTY), "event");
+    }
+    assertThat(ask("late")).isEqualTo(State.READY);
+    assertThat(ask("early")).isEqualTo(State.BUSY);
+    clock.advance(Rollout.ROUND); // The other one has not begun: another node does not accept it.
+    assertThat(ask("early")).isEqualTo(State.READY);
+    assertThat(ask("late")).isEqualTo(State.BUSY);
+    clock.advance(Rollout.ROUND);
+    assertThat(ask("late")).isEqualTo(State.BUSY);
+    clock.advance(Rollout.ROUND.multipliedBy(2)); // Nothing became of it.
+    assertThat(ask("late")).isEqualTo(State.READY);
+  }
+
+  @Test
+  void aNodeWithABrokenServiceComesLastAndSaysSo() throws Exception {
+    report(HealthStatus.CRITICAL);
+    assertThat(send(2, Window.QUESTION).usesKey()).isFalse();
+    send(2, ALL);
+    node.step();
+    BatchResponse answer = send(2, ALL);
+    assertThat(answer.state()).isEqualTo(State.LENT);
+    assertThat(answer.worksFor(0)).isTrue();
+    assertThat(answer.reason()).isEqualTo("shop/web:8080 is critical, as before");
+    report(HealthStatus.PASSING); // The new version has repaired it.
+    node.step();
+    assertThat(send(2, ALL).reason()).isEmpty();
+  }
+
+  @Test
+  void tellsThatNobodyLeadsARolloutAndThatItWasTakenBack() throws Exception {
+    sendProgress(2, ALL, 1);
+    report(HealthStatus.PASSING);
+    assertThat(node.problems()).isEmpty();
+    clock.advance(Duration.ofSeconds(10));
+    node.step();
+    assertThat(node.problems())
+        .singleElement()
+        .extracting(Problem::text, Problem::remedy)
+        .containsExactly(
+            "shop/db version 2 is on its way, but nobody leads it any more",
+            "publish it again to continue, or end it: serf-handler config rollback shop db");
+    clock.advance(Duration.ofMinutes(2));
+    node.step();
+    assertThat(node.problems())
+        .singleElement()
+        .extracting(Problem::text, Problem::reason)
+        .containsExactly(
+            "shop/db version 2 was taken back", "no word from the publisher for 2 minutes");
+    replica.apply(update(3), "event");
+    node.step();
+    assertThat(node.problems()).isEmpty();
+  }
+
+  @Test
+  void aVersionThatWasTakenBackIsANoteOnceAllWorksAndEndsWithAnyPublication() throws Exception {
+    send(5, ALL);
+    clock.advance(Duration.ofMinutes(3));
+    node.step();
+    assertThat(node.problems())
+        .singleElement()
+        .extracting(Problem::text, Problem::isNote)
+        .containsExactly("shop/db version 5 was taken back", false);
+    node.step();
+    report(HealthStatus.PASSING);
+    node.step();
+    assertThat(node.problems())
+        .singleElement()
+        .extracting(Problem::text, Problem::isNote)
+        .containsExactly("shop/db version 5 was taken back", true);
+    replica.apply(update(2), "event");
+    node.step();
+    assertThat(node.problems()).isEmpty();
+  }
+
+  @Test
+  void aRestartedProcessStillKnowsWhatWasBrokenBefore() throws Exception {
+    report(HealthStatus.CRITICAL);
+    send(2, ALL);
+    node.close();
+    open(Trust.EVERYONE);
+    for (int i = 0; i < 6; i++) {
+      clock.advance(Duration.ofSeconds(20));
+      assertThat(send(2, ALL).state()).isEqualTo(State.LENT);
+      node.step();
+    }
+    assertThat(send(2, ALL).worksFor(60)).isTrue();
+    assertThat(send(2, ALL).reason()).isEqualTo("shop/web:8080 is critical, as before");
+  }
+
+  /** Else the service that it has broken would restart beside those of the next turn. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void nothingElseBeginsUntilTheServiceWorksWithTheOldVersion(boolean restarts) throws Exception {
+    send(2, ALL);
+    node.step();
+    report(HealthStatus.PASSING);
+    node.step();
+    report(HealthStatus.CRITICAL);
+    node.step();
+    assertShows(1);
+    if (restarts) {
+      node.close();
+      open(Trust.EVERYONE);
+    }
+    node.step();
+    assertThat(send(2, NOBODY).worksFor(0)).isFalse();
+    assertThat(send(3, Window.QUESTION).state()).isEqualTo(State.BUSY);
+    assertThat(ask("other")).isEqualTo(State.BUSY);
+    clock.advance(Duration.ofSeconds(1));
+    report(HealthStatus.PASSING);
+    node.step();
+    assertThat(send(2, NOBODY).worksFor(0)).isTrue();
+    assertThat(send(3, Window.QUESTION).state()).isEqualTo(State.READY);
+  }
+
+  /** The correction of a value must reach a node that stays broken. */
+  @Test
+  void aNodeThatStaysBrokenHoldsUpNothing() throws Exception {
+    send(2, ALL);
+    node.step();
+    report(HealthStatus.PASSING);
+    node.step();
+    report(HealthStatus.CRITICAL);
+    node.step();
+    clock.advance(Duration.ofMinutes(2));
+    node.step();
+    assertThat(send(3, Window.QUESTION).state()).isEqualTo(State.READY);
+  }
+
+  /** Its nodes go back by themselves, and restart their programs for that. */
+  @Test
+  void anotherKeyWaitsAlsoIfNobodyLeadsTheFirst() throws Exception {
+    sendProgress(2, ALL, 1);
+    clock.advance(Duration.ofSeconds(30));
+    node.step();
+    assertThat(ask("other")).isEqualTo(State.BUSY);
+  }
+
+  @Test
+  void rejectsWhatItsRulesReject() throws Exception {
+    assertThat(send(13, Window.QUESTION).reason()).isEqualTo("/port: type");
+    assertThat(send(13, ALL).state()).isEqualTo(State.REJECTED);
+    assertShows(1);
+  }
+
+  @Test
+  void aNodeThatWasDownForLongDoesNotUseItAgain() throws Exception {
+    send(2, ALL);
+    node.close();
+    clock.advance(Duration.ofMinutes(3));
+    open(Trust.EVERYONE);
+    assertShows(1);
+  }
+
+  @Test
+  void anotherProcessGoesOn() throws Exception {
+    send(2, ALL);
+    clock.advance(Duration.ofSeconds(100));
+    node.close();
+    open(Trust.EVERYONE);
+    node.step();
+    assertShows(2);
+    assertThat(node.lent()).containsKey(KEY);
+    clock.advance(Duration.ofSeconds(20));
+    node.step();
+    assertShows(1);
+    node.close();
+    open(Trust.EVERYONE);
+    assertThat(send(2, ALL).state()).isEqualTo(State.RETURNED);
+  }
+
+  @Test
+  void nobodyCanChangeASignedMessage() throws Exception {
+    SigningKey.Pair pair = SigningKey.generate("admin");
+    SigningKey signer = SigningKey.parse(pair.text());
+    PublicKey trusted = pair.publicKey();
+    node.close();
+    open(Trust.of(List.of(trusted)));
+    BatchQuery question = query(2, Window.QUESTION);
+    Optional<String> signature =
+        Optional.of(signer.signTurn(KEY, question.version(), question.signedText()));
+    assertThat(BatchResponse.parse(node.answer(question.payload(signature), "web1")).state())
+        .isEqualTo(State.READY);
+    assertThatThrownBy(() -> node.answer(query(2, ALL).payload(signature), "web1"))
+        .isInstanceOf(RejectedException.class);
+    assertThatThrownBy(() -> replica.apply(update(2).withSignature(signature), "event"))
+        .isInstanceOf(RejectedException.class);
+    assertThatThrownBy(() -> send(2, NOBODY)).isInstanceOf(RejectedException.class);
+    assertShows(1);
+
+    // It must first hear what was taken back.
+    BatchQuery lend = query(2, ALL);
+    byte[] signed =
+        lend.payload(Optional.of(signer.signTurn(KEY, lend.version(), lend.signedText())));
+    assertThat(BatchResponse.parse(node.answer(signed, "web1")).state()).isEqualTo(State.FETCHING);
+    assertShows(1);
+    clock.advance(Duration.ofSeconds(10));
+    assertThat(BatchResponse.parse(node.answer(signed, "web1")).state()).isEqualTo(State.LENT);
+    assertShows(2);
+  }
+
+  /** Any member can send a signed message again, also to a node that has joined since. */
+  @Test
+  void takesNothingThatWasTakenBackFromAllNodes() throws Exception {
+    replica.apply(RolloutEnd.of(KEY, update(2).version()), "event");
+    assertThat(send(2, Window.QUESTION).state()).isEqualTo(State.RETURNED);
+    assertThat(send(2, ALL).state()).isEqualTo(State.RETURNED);
+    assertShows(1);
+    assertThat(RolloutEnd.above(replica.store(), update(2)).version()).isEqualTo(at(3));
+    assertThat(send(3, ALL).state()).isEqualTo(State.LENT);
+    assertShows(3);
+
+    replica.apply(RolloutEnd.of(KEY, update(3).version()), "event");
+    for (int i = 0; i < 3; i++) { // These do not make the node keep it.
+      clock.advance(Duration.ofSeconds(40));
+      assertThat(send(3, ALL)).isNotNull();
+      assertThat(send(3, Window.QUESTION)).isNotNull();
+    }
+    node.step();
+    assertShows(1);
+  }
+
+  private static Version at(long number) {
+    return update(2).withNumber(number).version();
+  }
+
+  @Test
+  void takesNothingTogetherThatWasTakenBackTogether() throws Exception {
+    Update other = Update.of(new Key("shop", "web"), 2, JsonObject.EMPTY);
+    List<Update> both = List.of(update(2), other);
+    Update joint = new ChangeSet(both).asUpdate(2);
+    replica.apply(RolloutEnd.of(joint.key(), joint.version()), "event");
+    assertThat(sendJointly(both, ALL).state()).isEqualTo(State.RETURNED);
+    assertShows(1);
+    List<Update> others =
+        List.of(
+            Update.of(new Key("shop", "new"), 2, JsonObject.EMPTY),
+            Update.of(new Key("shop", "newer"), 2, JsonObject.EMPTY));
+    assertThat(sendJointly(others, ALL).state())
+        .as("the numbers of other keys")
+        .isEqualTo(State.LENT);
+  }
+
+  @Test
+  void invalidMessagesAreRejected() {
+    for (String payload :
+        List.of("", "{}", "{\"p\":\"shop\",\"k\":\"db\",\"v\":2,\"t\":\"9\"}", "[]")) {
+      assertThatThrownBy(() -> node.answer(payload.getBytes(UTF_8), "web1"))
+          .isInstanceOf(RejectedException.class);
+    }
+    BatchQuery deletion =
+        new BatchQuery(
+            KEY, Version.ofDeletion(2), Optional.empty(), ALL, 1, "db1", "a", Duration.ZERO, 0, 0);
+    assertThatThrownBy(() -> node.answer(deletion.payload(Optional.empty()), "web1"))
+        .hasMessageContaining("c is missing");
+  }
+
+  private static BatchQuery offered(long number, Window window) {
+    return new BatchQuery(
+        KEY,
+        update(number).version(),
+        Optional.empty(),
+        window,
+        1,
+        "db1",
+        "a",
+        Duration.ofMinutes(1),
+        0,
+        0);
+  }
+
+  private BatchResponse offer(long number, Window window) throws InterruptedException {
+    return BatchResponse.parse(
+        node.answer(offered(number, window).payload(Optional.empty()), "web1"));
+  }
+
+  @Test
+  void fetchesAContentThatIsTooLongForAMessage() throws Exception {
+    assertThatThrownBy(() -> offer(2, Window.QUESTION))
+        .isInstanceOf(RejectedException.class)
+        .hasMessageContaining("peer.secret_file");
+    List<Consumer<String>> problems = new ArrayList<>();
+    replica.addListener(
+        new Replica.Listener() {
+          @Override
+          public boolean offered(
+              Key key, Version version, String holder, Consumer<String> problem) {
+            assertThat(holder).isEqualTo("db1");
+            return problems.add(problem);
+          }
+        });
+    assertThat(offer(2, Window.QUESTION))
+        .isEqualTo(new BatchResponse(State.FETCHING, true, 0, -1, "no reply from db1 yet"));
+    problems.get(0).accept("connection refused");
+    assertThat(offer(2, ALL).reason()).isEqualTo("connection refused");
+    assertShows(1);
+
+    replica.store().offer(update(2));
+    assertThat(offer(2, Window.QUESTION).state()).isEqualTo(State.READY);
+    assertThat(offer(2, ALL).state()).isEqualTo(State.LENT);
+    assertShows(2);
+    assertThat(problems).hasSize(2);
+
+    clock.advance(Duration.ofMinutes(2));
+    node.step();
+    assertShows(1);
+    assertThat(replica.store().offered()).isEmpty();
+  }
+
+  @Test
+  void checksAFetchedContent() throws Exception {
+    replica.store().offer(update(13));
+    assertThat(offer(13, ALL).reason()).isEqualTo("/port: type");
+    assertShows(1);
+  }
+
+  @Test
+  void doesNotFetchAgainWhatIsPublishedAfterItsTurn() throws Exception {
+    assertThat(send(2, ALL).state()).isEqualTo(State.LENT);
+    replica.announced(
+        new Announcement(
+            KEY, update(2).version(), 1_000, Optional.empty(), "db1", Authorship.UNKNOWN));
+    assertThat(replica.store().newest(KEY)).hasValue(update(2).version());
+    assertThat(replica.store().lent(KEY)).isEmpty();
+  }
+
+  @Test
+  void removesWhatWasOfferedBeforeARestart() throws Exception {
+    replica.store().offer(update(2));
+    node.close();
+    open(Trust.EVERYONE);
+    node.step();
+    assertThat(replica.store().offered()).containsExactly(KEY);
+    clock.advance(Duration.ofMinutes(2));
+    node.step();
+    assertThat(replica.store().offered()).isEmpty();
+  }
+}

@@ -1,0 +1,206 @@
+package io.github.serfhandler.cluster.rollout;
+
+import static io.github.serfhandler.cluster.rollout.SimulatedRollout.KEY;
+import static io.github.serfhandler.cluster.rollout.SimulatedRollout.NEW;
+import static io.github.serfhandler.cluster.rollout.SimulatedRollout.OLD;
+import static io.github.serfhandler.cluster.rollout.SimulatedRollout.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.cluster.rollout.BatchResponse.State;
+import io.github.serfhandler.cluster.rollout.RolloutParticipant.Action;
+import io.github.serfhandler.cluster.rollout.RolloutParticipant.Effects;
+import io.github.serfhandler.config.Version;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class RolloutParticipantTest {
+  private static final Window ALL = new Window(Window.FIRST, Window.LAST, Window.LAST);
+  private static final Window NOBODY = new Window(Window.FIRST, Window.LAST, Window.FIRST);
+
+  private final RolloutParticipant node = new RolloutParticipant();
+
+  private static BatchQuery query(Version version, Window window, String publisher) {
+    return new BatchQuery(
+        KEY, version, Optional.empty(), window, 3, "db1", publisher, Duration.ofMinutes(1), 0, 0);
+  }
+
+  private Action hear(Version version, Window window, String publisher, long now) {
+    return node.heard(query(version, window, publisher), OLD, "0web1", "", now);
+  }
+
+  private BatchResponse answer(Version version, String publisher, long now) {
+    BatchResponse answer = node.answer(query(version, Window.QUESTION, publisher), OLD, now);
+    assertThat(answer).isNotNull();
+    return answer;
+  }
+
+  private void take(long now) {
+    assertThat(hear(NEW, ALL, "a", now)).isEqualTo(Action.TAKE);
+    node.taken(query(NEW, ALL, "a"), /* joint= */ false, now);
+  }
+
+  private void work(long now) {
+    assertThat(node.observe(Effects.WORK, "", now)).isEqualTo(Action.NONE);
+  }
+
+  @Test
+  void aQuestionChangesNothing() {
+    assertThat(hear(NEW, Window.QUESTION, "a", 0)).isEqualTo(Action.NONE);
+    assertThat(answer(NEW, "a", 0).state()).isEqualTo(State.READY);
+    node.rejected("/port: type");
+    assertThat(hear(NEW, ALL, "a", 0)).isEqualTo(Action.NONE);
+    assertThat(answer(NEW, "a", 0).reason()).isEqualTo("/port: type");
+  }
+
+  @Test
+  void checksAVersionAgainForAnotherPublisher() {
+    assertThat(node.heard(query(NEW, ALL, "a"), OLD, "0web1", "/port: type", 0))
+        .isEqualTo(Action.NONE);
+    assertThat(answer(NEW, "a", 0).state()).isEqualTo(State.REJECTED);
+    assertThat(hear(NEW, ALL, "a", 0)).isEqualTo(Action.NONE);
+    assertThat(node.needsContent(query(NEW, Window.QUESTION, "b"), OLD)).isTrue();
+    assertThat(hear(NEW, ALL, "b", 0)).isEqualTo(Action.TAKE);
+  }
+
+  @Test
+  void remembersWhatDidNotWork() {
+    take(0);
+    assertThat(node.observe(Effects.FAILED, "it is critical", SECOND)).isEqualTo(Action.GIVE_BACK);
+    node.gaveBack(SECOND);
+    RolloutParticipant restarted = new RolloutParticipant();
+    restarted.restore(Objects.requireNonNull(node.lent()), 0, 2 * SECOND);
+    BatchQuery again = query(SimulatedRollout.version(14, "new"), Window.QUESTION, "b");
+    assertThat(restarted.heard(again, OLD, "0web1", "", 2 * SECOND)).isEqualTo(Action.NONE);
+    BatchResponse answer = Objects.requireNonNull(restarted.answer(again, OLD, 2 * SECOND));
+    assertThat(answer.state()).isEqualTo(State.READY);
+    assertThat(answer.isFaulty()).isTrue();
+    assertThat(answer.reason()).isEqualTo("it is critical");
+    assertThat(answer(SimulatedRollout.version(15, "better"), "b", SECOND).isFaulty()).isFalse();
+  }
+
+  @Test
+  void saysForHowLongAllHasWorked() {
+    take(0);
+    assertThat(node.observe(Effects.PENDING, "restarting", SECOND)).isEqualTo(Action.NONE);
+    assertThat(answer(NEW, "a", SECOND).seconds()).isEqualTo(-1);
+    assertThat(answer(NEW, "a", SECOND).reason()).isEqualTo("restarting");
+    work(2 * SECOND);
+    assertThat(answer(NEW, "a", 9 * SECOND).seconds()).isEqualTo(7);
+  }
+
+  @Test
+  void givesBackAtOnceWhatFails() {
+    take(0);
+    work(SECOND);
+    assertThat(node.observe(Effects.FAILED, "it is critical", 2 * SECOND))
+        .isEqualTo(Action.GIVE_BACK);
+    node.gaveBack(2 * SECOND);
+    assertThat(answer(NEW, "a", SECOND).state()).isEqualTo(State.RETURNED);
+    assertThat(answer(NEW, "a", SECOND).reason()).isEqualTo("it is critical");
+  }
+
+  /** Else any member could send a message again that leaves a node no time to start its service. */
+  @Test
+  void thePublisherCannotChangeTheTimeout() {
+    take(0);
+    BatchQuery changed =
+        new BatchQuery(KEY, NEW, Optional.empty(), ALL, 3, "db1", "a", Duration.ZERO, 0, 0);
+    assertThat(node.heard(changed, OLD, "0web1", "", SECOND)).isEqualTo(Action.NONE);
+    assertThat(node.observe(Effects.PENDING, "starting", 59 * SECOND)).isEqualTo(Action.NONE);
+  }
+
+  /** Else any member could end a rollout, or keep a version in use whose publisher has ended. */
+  @Test
+  void aMessageOfAnEarlierTurnChangesNothing() {
+    take(0);
+    work(SECOND);
+    BatchQuery old =
+        new BatchQuery(
+            KEY,
+            NEW,
+            Optional.empty(),
+            new Window(Window.FIRST, "0a", "0a"),
+            2,
+            "db1",
+            "a",
+            Duration.ofMinutes(1),
+            0,
+            0);
+    assertThat(node.heard(old, OLD, "0web1", "", 100 * SECOND)).isEqualTo(Action.NONE);
+    assertThat(node.isLent()).isTrue();
+    assertThat(node.remaining(100 * SECOND)).isEqualTo(260 * SECOND);
+    Action ended = hear(Version.ofDeletion(13), NOBODY, "b", 100 * SECOND);
+    assertThat(ended).isEqualTo(Action.GIVE_BACK);
+  }
+
+  @Test
+  void givesBackWhatDoesNotWorkInTime() {
+    take(0);
+    assertThat(node.observe(Effects.PENDING, "critical", 60 * SECOND)).isEqualTo(Action.NONE);
+    assertThat(node.observe(Effects.PENDING, "critical", 61 * SECOND)).isEqualTo(Action.GIVE_BACK);
+  }
+
+  @Test
+  void givesBackInItsTurnWhenThePublisherIsSilent() {
+    take(0);
+    work(SECOND);
+    assertThat(node.due(359 * SECOND)).isEqualTo(Action.NONE);
+    assertThat(node.due(360 * SECOND)).isEqualTo(Action.GIVE_BACK);
+    node.gaveBack(360 * SECOND);
+    assertThat(answer(NEW, "b", 360 * SECOND).reason())
+        .isEqualTo("no word from the publisher for 2 minutes");
+  }
+
+  @Test
+  void neverTakesANumberTwice() {
+    take(0);
+    assertThat(hear(NEW, NOBODY, "a", SECOND)).isEqualTo(Action.GIVE_BACK);
+    node.gaveBack(SECOND);
+    assertThat(hear(NEW, ALL, "a", SECOND)).isEqualTo(Action.NONE);
+    Version same = SimulatedRollout.version(13, "another");
+    assertThat(hear(same, ALL, "a", SECOND)).isEqualTo(Action.NONE);
+    assertThat(answer(same, "a", SECOND).state()).isEqualTo(State.RETURNED);
+    Version next = SimulatedRollout.version(14, "new");
+    assertThat(hear(next, Window.QUESTION, "a", SECOND)).isEqualTo(Action.NONE);
+    assertThat(answer(next, "a", SECOND).state()).isEqualTo(State.READY);
+    assertThat(hear(NEW, ALL, "a", SECOND)).isEqualTo(Action.NONE);
+    assertThat(hear(next, ALL, "a", SECOND)).isEqualTo(Action.TAKE);
+  }
+
+  @Test
+  void anotherPublisherCanEndItAtOnceAndContinueItLater() {
+    take(0);
+    Version other = SimulatedRollout.version(14, "other");
+    assertThat(hear(other, ALL, "b", SECOND)).isEqualTo(Action.NONE);
+    assertThat(answer(other, "b", SECOND).reason())
+        .isEqualTo(
+            "version 13 is on its way, from db1; wait for it, or end it: serf-handler config rollback shop db");
+    assertThat(hear(NEW, Window.QUESTION, "b", SECOND)).isEqualTo(Action.NONE);
+    assertThat(answer(NEW, "b", SECOND).state()).isEqualTo(State.BUSY);
+    assertThat(hear(NEW, Window.QUESTION, "b", 11 * SECOND)).isEqualTo(Action.NONE);
+    assertThat(answer(NEW, "b", 11 * SECOND).state()).isEqualTo(State.LENT);
+    Version any = Version.ofDeletion(13);
+    assertThat(hear(any, Window.QUESTION, "c", 12 * SECOND)).isEqualTo(Action.NONE);
+    assertThat(answer(any, "c", 12 * SECOND).state()).isEqualTo(State.BUSY);
+    assertThat(hear(any, NOBODY, "c", 12 * SECOND)).isEqualTo(Action.GIVE_BACK);
+  }
+
+  @Test
+  void aPublicationEndsIt() {
+    take(0);
+    node.published(NEW);
+    assertThat(node.isLent()).isFalse();
+    assertThat(node.heard(query(NEW, NOBODY, "a"), NEW, "0web1", "", 0)).isEqualTo(Action.NONE);
+  }
+
+  @Test
+  void aRestartedProcessGoesOn() {
+    take(0);
+    RolloutParticipant next = new RolloutParticipant();
+    next.restore(Objects.requireNonNull(node.lent()), 0, 100 * SECOND);
+    assertThat(next.due(119 * SECOND)).isEqualTo(Action.NONE);
+    assertThat(next.due(120 * SECOND)).isEqualTo(Action.GIVE_BACK);
+  }
+}

@@ -1,0 +1,482 @@
+package io.github.serfhandler.cluster.rollout;
+
+import static io.github.serfhandler.cluster.rollout.SimulatedRollout.KEY;
+import static io.github.serfhandler.cluster.rollout.SimulatedRollout.OLD;
+import static io.github.serfhandler.cluster.rollout.SimulatedRollout.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.catalog.CheckProfile;
+import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
+import io.github.serfhandler.cluster.rollout.Rollout.End;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Trust;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.UpdateResult;
+import io.github.serfhandler.config.UpdateValidator;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.config.publish.SigningKey;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.json.JsonObject;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Nodes that follow the same store, and publish its changes in turns. */
+class RolloutQueueTest {
+  @TempDir Path folder;
+
+  private final SimulatedRollout fleet = new SimulatedRollout(5, 1, 1);
+  private final List<Follower> followers = new ArrayList<>();
+  private Optional<SigningKey> signer = Optional.empty();
+
+  /** A node that follows the store, and tries again what it cannot publish yet. */
+  private final class Follower implements RolloutQueue.Owner {
+    final SimulatedHost host;
+    final Replica replica;
+    final RolloutQueue queue;
+    final List<String> results = new ArrayList<>();
+    private long next;
+
+    Follower(String name) {
+      host = new SimulatedHost(name, fleet);
+      ConfigStore store =
+          new ConfigStore(
+              folder.resolve(name),
+              new FileStore(Clock.systemUTC(), notice -> {}),
+              Clock.systemUTC(),
+              2,
+              notice -> {});
+      replica = new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+      queue =
+          new RolloutQueue(
+              host,
+              new RolloutCoordinator.Options(
+                  Duration.ofSeconds(10), Duration.ofMinutes(1), Publisher.Limits.DEFAULT, signer),
+              replica);
+      followers.add(this);
+    }
+
+    void finds(String content) {
+      finds(update(content), false);
+    }
+
+    private void finds(Update update, boolean isFirst) {
+      queue.add(update, isFirst, this);
+      next = fleet.now;
+    }
+
+    void step() throws InterruptedException {
+      if (fleet.now >= next) {
+        long pause = queue.step();
+        next = pause > 60 * SECOND ? Long.MAX_VALUE : fleet.now + pause;
+      }
+    }
+
+    @Override
+    public void works(Update update) {
+      results.add("published " + update.version().number());
+      fleet.nodes.forEach(node -> node.publish(update.version()));
+    }
+
+    @Override
+    public void ended(Update update, End how, String reason) {
+      results.add(how + " " + reason);
+      if (how != End.FAILED) {
+        fleet.at(fleet.now + (how == End.BUSY ? 20 : 60) * SECOND, () -> finds(update, false));
+      }
+    }
+  }
+
+  private static Update update(String content) {
+    return Update.of(KEY, 13, JsonObject.builder().put("v", content).build());
+  }
+
+  private void runFor(int seconds) throws InterruptedException {
+    long end = fleet.now + seconds * SECOND;
+    while (fleet.now < end) {
+      for (Follower follower : List.copyOf(followers)) {
+        follower.step();
+      }
+      fleet.runTo(fleet.now + SECOND / 4);
+    }
+    assertThat(fleet.violations).isEmpty();
+  }
+
+  private void assertShown(Version version) {
+    assertThat(fleet.nodes)
+        .allSatisfy(node -> assertThat(node.shown().hasContentOf(version)).isTrue())
+        .noneMatch(SimulatedNode::isTrying);
+  }
+
+  /** Lets all nodes answer whether they reach the others; one of them has these doubts. */
+  private void usersSay(Follower leader, Function<String, List<Doubt>> doubts) {
+    leader.host.users =
+        query -> {
+          Map<String, List<Doubt>> answers = new HashMap<>();
+          fleet.nodes.forEach(node -> answers.put(node.name, List.of()));
+          answers.put(
+              "node0",
+              query.seconds().keySet().stream().flatMap(n -> doubts.apply(n).stream()).toList());
+          return answers;
+        };
+  }
+
+  @Test
+  void takesBackAtTheFirstNodeWhatItsUsersDoNotReach() throws Exception {
+    Follower web1 = new Follower("web1");
+    Map<String, Long> since = new HashMap<>();
+    usersSay(
+        web1,
+        node -> {
+          long seconds = (fleet.now - since.computeIfAbsent(node, first -> fleet.now)) / SECOND;
+          return List.of(new Doubt(node, "shop/web: no answer", seconds, seconds >= 20));
+        });
+    web1.finds("new");
+    runFor(120);
+    assertThat(since).hasSize(1);
+    assertThat(web1.results)
+        .singleElement()
+        .asString()
+        .matches("FAILED it failed on node.: node0 does not reach shop/web: no answer.*");
+    assertShown(OLD);
+  }
+
+  @Test
+  void addsWhatUsersSayToTheFailureOfANode() throws Exception {
+    fleet.bad = node -> true;
+    Follower web1 = new Follower("web1");
+    usersSay(web1, node -> List.of(new Doubt(node, "shop/web: no answer", 8, false)));
+    web1.finds("new");
+    runFor(300);
+    assertThat(web1.results)
+        .singleElement()
+        .asString()
+        .matches("FAILED it failed on node.: .+; node0 does not reach shop/web: no answer.*");
+  }
+
+  @Test
+  void endsWhenAUserStaysInDoubt() throws Exception {
+    Follower web1 = new Follower("web1");
+    usersSay(web1, node -> List.of(new Doubt(node, "shop/web: connecting", 0, false)));
+    web1.finds("new");
+    runFor(150);
+    assertThat(web1.results).singleElement().asString().startsWith("FAILED");
+    assertShown(OLD);
+  }
+
+  @Test
+  void doesNotBlameAVersionForWhatUsersDidNotReachBefore() throws Exception {
+    Follower web1 = new Follower("web1");
+    usersSay(web1, node -> List.of(new Doubt(node, "shop/web: no answer", 3600, true)));
+    web1.finds("new");
+    runFor(150);
+    assertThat(web1.results).containsExactly("published 13");
+  }
+
+  @Test
+  void waitsOnlyForAWhileForUsersThatNeverAnswer() throws Exception {
+    Follower web1 = new Follower("web1");
+    web1.host.users = query -> Map.of();
+    web1.finds("new");
+    runFor(150);
+    assertThat(web1.results).containsExactly("published 13");
+  }
+
+  @Test
+  void waitsForNoNodeThatHasOnlySerf() throws Exception {
+    Follower web1 = new Follower("web1");
+    SimulatedNode plain = fleet.nodes.get(3);
+    plain.isUp = false;
+    web1.host.serfOnly.add(plain.name);
+    web1.host.users = query -> Map.of();
+    web1.finds("new");
+    runFor(150);
+    assertThat(web1.results).containsExactly("published 13");
+    assertThat(web1.host.awaited).hasSize(4).doesNotContain(plain.name);
+  }
+
+  @Test
+  void believesAUserThatSeemsToHaveOnlySerf() throws Exception {
+    Follower web1 = new Follower("web1");
+    web1.host.serfOnly.add("node0");
+    usersSay(web1, node -> List.of(new Doubt(node, "shop/web: connecting", 0, false)));
+    web1.finds("new");
+    runFor(150);
+    assertThat(web1.results).singleElement().asString().startsWith("FAILED");
+  }
+
+  @Test
+  void publishesWhatWorksOnAllNodes() throws Exception {
+    Follower web1 = new Follower("web1");
+    web1.host.busy.add("node3"); // Whoever is busy is asked again.
+    web1.finds("new");
+    runFor(3);
+    assertThat(web1.results).isEmpty();
+    web1.host.busy.clear();
+    runFor(200);
+    assertThat(web1.results).containsExactly("published 13");
+    assertThat(fleet.tried).hasSize(5);
+    assertShown(update("new").version());
+  }
+
+  @Test
+  void waitsWhileTheSerfAgentRestarts() throws Exception {
+    Follower web1 = new Follower("web1");
+    web1.finds("new");
+    runFor(30);
+    web1.host.isAway = true;
+    runFor(40);
+    web1.host.isAway = false;
+    runFor(200);
+    assertThat(web1.results).containsExactly("published 13");
+    assertShown(update("new").version());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 12, 30})
+  void whoEndsBeforeItsTurnIsLeftOut(int second) throws Exception {
+    Follower web1 = new Follower("web1");
+    web1.finds("new");
+    runFor(second);
+    SimulatedNode ended =
+        fleet.nodes.stream().filter(node -> !fleet.tried.contains(node)).findAny().orElseThrow();
+    ended.stop(); // Its Serf agent goes on.
+    runFor(120);
+    assertThat(web1.results).containsExactly("published 13");
+    assertThat(fleet.tried).hasSize(4).doesNotContain(ended);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2}) // If all are drained, all stay in use.
+  void aQuarterOfTheInstancesInUseRestartsTogether(int drained) throws Exception {
+    while (fleet.nodes.size() < 16) {
+      SimulatedNode unused = fleet.join();
+    }
+    for (int i = 0; i < fleet.nodes.size(); i += drained) {
+      fleet.nodes.get(i).isDrained = true;
+    }
+    Follower web1 = new Follower("web1");
+    web1.finds("new");
+    runFor(400);
+    assertThat(web1.results).containsExactly("published 13");
+  }
+
+  @Test
+  void standbysRestartOneByOneAndDoNotBlockTheActiveInstance() throws Exception {
+    InstanceMetadata profile = InstanceMetadata.NONE.with(new CheckProfile(false, 0, true));
+    Follower web1 = new Follower("web1");
+    web1.host.records =
+        catalog ->
+            catalog.with(
+                catalog.nodes().stream()
+                    .skip(1)
+                    .map(
+                        node -> {
+                          String all = node.tags().getOrDefault("svc", "");
+                          return node.withServicesOf(Map.of("svc", all, "down", all))
+                              .with(service -> service.with(profile));
+                        })
+                    .toList());
+    web1.finds("new");
+    runFor(300);
+    assertThat(web1.results).containsExactly("published 13");
+  }
+
+  @Test
+  void waitsForTheOtherNodesWhileARestartedAgentDoesNotKnowThem() throws Exception {
+    Follower first = new Follower("node0");
+    first.finds("new");
+    for (int i = 0; i < 5; i++) {
+      runFor(15);
+      first.host.isAlone = true;
+      runFor(5);
+      first.host.isAlone = false;
+    }
+    runFor(200);
+    assertThat(first.results).containsExactly("published 13");
+    assertThat(fleet.tried).hasSize(5);
+  }
+
+  @Test
+  void theNewestValueReplacesTheOneOnItsWay() throws Exception {
+    Follower web1 = new Follower("web1");
+    web1.finds("new");
+    runFor(40);
+    assertThat(fleet.tried).hasSizeBetween(1, 4);
+    web1.finds("newer");
+    runFor(300);
+    assertThat(web1.results).containsExactly("published 14");
+    assertShown(update("newer").version());
+  }
+
+  @Test
+  void aValueThatTheStoreHasNoMoreIsTakenBack() throws Exception {
+    Follower web1 = new Follower("web1");
+    web1.finds("new");
+    runFor(40);
+    web1.queue.remove(KEY);
+    runFor(100);
+    assertThat(web1.results).isEmpty();
+    assertShown(OLD);
+  }
+
+  /** Nodes that join later must not take it from somebody who sends a message again. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void publishesASignedEndOfWhatWasTakenBack(boolean works) throws Exception {
+    SigningKey.Pair pair = SigningKey.generate("admin");
+    signer = Optional.of(SigningKey.parse(pair.text()));
+    fleet.bad = node -> !works;
+    Follower web1 = new Follower("web1");
+    web1.finds("new");
+    runFor(200);
+    List<Update> ends = web1.host.published;
+    if (works) {
+      assertThat(ends).isEmpty();
+      return;
+    }
+    assertThat(ends).hasSize(1);
+    Trust trust = Trust.of(List.of(pair.publicKey()));
+    Update end = ends.get(0);
+    assertThat(trust.check(end.key(), end.version(), end.signature())).hasValue("admin");
+    assertThat(end.withSignature(Optional.empty()))
+        .isEqualTo(RolloutEnd.of(KEY, update("new").version()));
+  }
+
+  @Test
+  void nobodyTriesAgainWhatDidNotWork() throws Exception {
+    fleet.bad = node -> true;
+    Follower web1 = new Follower("web1");
+    web1.finds("new");
+    runFor(200);
+    assertThat(web1.results)
+        .singleElement()
+        .asString()
+        .matches("FAILED it failed on node\\d: shop/web:8080 is critical");
+    Follower web2 = new Follower("web2");
+    web2.finds("new");
+    runFor(200);
+    assertThat(web2.results).isEqualTo(web1.results);
+    assertThat(fleet.tried).hasSize(1);
+    assertShown(OLD);
+    web2.finds("better");
+    runFor(300);
+    assertThat(web2.results).hasSize(2).last().isEqualTo("published 14");
+  }
+
+  @Test
+  void whatSomebodyHasTakenBackIsNotTriedAgain() throws Exception {
+    Follower web1 = new Follower("web1");
+    web1.finds("new");
+    runFor(40);
+    int unused = fleet.takeBack();
+    runFor(200);
+    assertThat(web1.results).last().asString().startsWith("FAILED");
+    Follower web2 = new Follower("web2");
+    web2.finds("new");
+    runFor(200);
+    assertThat(web2.results).containsExactly("FAILED somebody has taken it back");
+    assertShown(OLD);
+  }
+
+  @Test
+  void ofSeveralFollowersOneLeads() throws Exception {
+    for (String name : List.of("web1", "web2", "web3")) {
+      new Follower(name).finds("new");
+    }
+    runFor(300);
+    assertThat(followers.stream().flatMap(follower -> follower.results.stream()))
+        .containsOnlyOnce("published 13")
+        .allMatch(result -> result.equals("published 13") || result.startsWith("BUSY"));
+    assertShown(update("new").version());
+  }
+
+  @Test
+  void whatAnotherFollowerHasPublishedByNowIsNotTriedAgain() throws Exception {
+    Follower web1 = new Follower("web1");
+    web1.finds("new");
+    assertThat(web1.replica.applyAll(List.of(update("new")), "gossip").values())
+        .noneMatch(UpdateResult::isError);
+    runFor(10);
+    assertThat(web1.results).containsExactly("BUSY ");
+    assertThat(fleet.tried).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"new", "newer"})
+  void anotherFollowerContinuesWithTheNewestValue(String newest) throws Exception {
+    Follower killed = new Follower("web1");
+    killed.finds("new");
+    runFor(40);
+    followers.remove(killed);
+    Follower web2 = new Follower("web2");
+    web2.finds(newest);
+    runFor(600);
+    assertThat(web2.results).last().asString().startsWith("published");
+    assertShown(update(newest).version());
+  }
+
+  /** Else the other nodes would keep it until they miss the first leader. */
+  @Test
+  void whoFollowsALeaderTakesBackWhatHasFailed() throws Exception {
+    Follower killed = new Follower("web1");
+    killed.finds("new");
+    while (fleet.tried.isEmpty()) {
+      runFor(1);
+    }
+    SimulatedNode first = fleet.tried.iterator().next();
+    fleet.bad = node -> !node.equals(first);
+    while (fleet.tried.stream().allMatch(SimulatedNode::isTrying)) {
+      runFor(1);
+    }
+    followers.remove(killed);
+    assertThat(first.isTrying()).isTrue();
+    Follower next = new Follower("web1");
+    next.finds("new");
+    runFor(60);
+    assertShown(OLD);
+    assertThat(next.results).singleElement().asString().startsWith("FAILED it failed on ");
+  }
+
+  /** Silence says nothing about the value. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 4, 12, 15})
+  void theOthersGoOnWithoutALeaderThatEndsOnceItHasTheVersion(int seconds) throws Exception {
+    Follower leader = new Follower("web1");
+    leader.finds("new");
+    while (fleet.tried.isEmpty()) {
+      runFor(1);
+    }
+    followers.remove(leader);
+    Follower web2 = new Follower("web2");
+    web2.finds("new");
+    runFor(seconds); // Its node may still answer.
+    fleet.tried.iterator().next().stop();
+    runFor(600);
+    assertThat(web2.results).last().asString().startsWith("published");
+  }
+
+  @Test
+  void newKeysOfANewStoreNeedNoTurns() throws Exception {
+    fleet.nodes.forEach(node -> node.published = Version.ofDeletion(1));
+    fleet.mayOverlap = true;
+    Follower web1 = new Follower("web1");
+    web1.finds(update("new"), true);
+    runFor(2);
+    assertThat(web1.results).containsExactly("published 13");
+    assertThat(web1.host.queries).isEqualTo(1);
+  }
+}

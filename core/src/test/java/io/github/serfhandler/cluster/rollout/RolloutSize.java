@@ -1,0 +1,100 @@
+package io.github.serfhandler.cluster.rollout;
+
+import static io.github.serfhandler.cluster.rollout.SimulatedRollout.SECOND;
+
+import io.github.serfhandler.config.antientropy.Gossip;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * What a rollout costs in a fleet of a given size, from several simulation runs: each node has one
+ * of up to 20 services, each turn has to work for 10 s, and the application needs 2 to 6 s to
+ * restart. Immutable.
+ *
+ * @param turns how many turns a good version needs
+ * @param seconds the times until all nodes have a good version, in order
+ * @param lossy the same if each message is lost with a probability of 20 %
+ * @param back the longest time until all nodes have the old version again after the publisher was
+ *     killed; it is killed at another moment in each run
+ * @param tried the largest number of nodes that had a version which works nowhere
+ */
+record RolloutSize(
+    int nodes, int turns, List<Long> seconds, List<Long> lossy, long back, int tried) {
+  /** The columns of {@link #line}. */
+  static final String COLUMNS =
+      "nodes,turns,seconds_median,seconds_worst,lossy_seconds_median,lossy_seconds_worst"
+          + ",seconds_until_back_worst,nodes_with_a_broken_version";
+
+  private static final Duration SOAK = Duration.ofSeconds(10);
+  private static final Duration LIMIT = Duration.ofMinutes(30);
+  private static final Gossip LOSSY = new Gossip(0.2, 0);
+
+  static RolloutSize of(int nodes) {
+    int runs = nodes > 500 ? 5 : 11;
+    List<Long> seconds = new ArrayList<>();
+    List<Long> lossy = new ArrayList<>();
+    int turns = 0;
+    long back = 0;
+    int tried = 0;
+    for (int run = 0; run < runs; run++) {
+      SimulatedRollout good = fleet(nodes, run);
+      seconds.add(end(good));
+      turns = Math.max(turns, good.turns);
+      SimulatedRollout loss = fleet(nodes, run);
+      loss.gossip = LOSSY;
+      lossy.add(end(loss));
+
+      SimulatedRollout killed = fleet(nodes, run);
+      killed.gossip = LOSSY;
+      int publisher = killed.publish(SOAK);
+      long moment = (run + 1) * seconds.get(run) * SECOND / (runs + 1);
+      killed.runTo(moment);
+      killed.kill(publisher);
+      back = Math.max(back, settle(killed) - moment / SECOND);
+
+      SimulatedRollout broken = fleet(nodes, run);
+      broken.gossip = LOSSY;
+      broken.bad = node -> true;
+      long unused = end(broken);
+      tried = Math.max(tried, broken.tried.size());
+    }
+    Collections.sort(seconds);
+    Collections.sort(lossy);
+    return new RolloutSize(nodes, turns, seconds, lossy, back, tried);
+  }
+
+  private static SimulatedRollout fleet(int nodes, int run) {
+    return new SimulatedRollout(nodes, Math.max(1, Math.min(20, nodes / 10)), 1000L * nodes + run);
+  }
+
+  private static long end(SimulatedRollout fleet) {
+    int unused = fleet.publish(SOAK);
+    return settle(fleet);
+  }
+
+  /** Returns the second in which all nodes have the same version; fails if a promise is broken. */
+  private static long settle(SimulatedRollout fleet) {
+    if (!fleet.runUntil(fleet::isSettled, LIMIT) || !fleet.violations.isEmpty()) {
+      throw new AssertionError("%d nodes: %s".formatted(fleet.nodes.size(), fleet.violations));
+    }
+    return fleet.now / SECOND;
+  }
+
+  /** Returns the figures as a line of the file, without the line end. */
+  String line() {
+    return String.format(
+        Locale.ROOT,
+        "%d,%d,%d,%d,%d,%d,%d,%d",
+        nodes,
+        turns,
+        seconds.get(seconds.size() / 2),
+        seconds.get(seconds.size() - 1),
+        lossy.get(lossy.size() / 2),
+        lossy.get(lossy.size() - 1),
+        back,
+        tried);
+  }
+}

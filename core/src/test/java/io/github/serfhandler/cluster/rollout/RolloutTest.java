@@ -1,0 +1,125 @@
+package io.github.serfhandler.cluster.rollout;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.cluster.rollout.BatchResponse.State;
+import io.github.serfhandler.cluster.rollout.Rollout.End;
+import io.github.serfhandler.cluster.rollout.Rollout.Kind;
+import io.github.serfhandler.cluster.rollout.Rollout.Member;
+import io.github.serfhandler.cluster.rollout.Rollout.Step;
+import io.github.serfhandler.config.Key;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A rollout of two nodes, of which one does not have what it should. */
+class RolloutTest {
+  private static final BatchResponse READY = new BatchResponse(State.READY, true, 0, -1, "");
+  private static final BatchResponse FETCHING =
+      new BatchResponse(State.FETCHING, true, 0, -1, "connection refused");
+
+  private final Rollout rollout =
+      new Rollout(new Key("shop", "db"), Duration.ofSeconds(10), Duration.ofMinutes(1));
+
+  /**
+   * Lets both nodes answer each message until the rollout fails.
+   *
+   * @param loser the node without the content
+   * @param accepted what it answers before the first turn
+   * @return the seconds until then
+   */
+  private long secondsUntilItFails(String loser, BatchResponse accepted) {
+    rollout.members(
+        List.of(
+            new Member("web3", true, List.of(), List.of()),
+            new Member(loser, true, List.of(), List.of())),
+        0);
+    Duration time = Duration.ZERO;
+    boolean hasBegun = false;
+    while (rollout.failure().isEmpty() && time.toMinutes() < 10) {
+      Step step = rollout.step(time.toNanos());
+      assertThat(step.kind()).isNotEqualTo(Kind.PUBLISH);
+      hasBegun |= step.turn() > 0;
+      BatchResponse works = new BatchResponse(State.LENT, true, 1, time.toSeconds(), "");
+      rollout.answered("web3", hasBegun ? works : READY, time.toNanos());
+      rollout.answered(loser, hasBegun ? FETCHING : accepted, time.toNanos());
+      time = time.plus(Rollout.ROUND);
+    }
+    assertThat(rollout.failure()).hasValue(loser + " does not get its content: connection refused");
+    return time.toSeconds();
+  }
+
+  @Test
+  void startsOnlyWhenAllNodesHaveTheContent() {
+    assertThat(secondsUntilItFails("web2", FETCHING)).isBetween(10L, 20L);
+    assertThat(rollout.turns()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"web2", "web4"}) // The first in the order, and the last.
+  void endsIfANodeHasLostTheContentInItsTurn(String loser) {
+    assertThat(secondsUntilItFails(loser, READY)).isBetween(80L, 100L);
+  }
+
+  /** A node that does not answer takes room in a turn, wherever it is in the order. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void makesAsManyTurnsAsItHasPlanned(boolean hasOnlySerf) {
+    Set<Integer> counts = new HashSet<>();
+    for (int silent = 0; silent < 20; silent++) {
+      Rollout one = new Rollout(new Key("shop", "db"), Duration.ZERO, Duration.ofMinutes(1));
+      List<String> nodes = List.of("web1", "web2", "web3", "db" + silent);
+      one.members(
+          nodes.stream().map(name -> new Member(name, true, List.of(), List.of())).toList(), 0);
+      one.serfOnly(hasOnlySerf ? Set.of("db" + silent) : Set.of());
+      for (int now = 0; now < 100 && one.step(now).kind() == Kind.ASK; now++) {
+        for (String node : nodes.subList(0, 3)) {
+          boolean hasIt = one.having().contains(node);
+          one.answered(node, hasIt ? new BatchResponse(State.LENT, true, 1, 1, "") : READY, now);
+        }
+      }
+      assertThat(one.turns()).hasSize(one.planned());
+      counts.add(one.planned());
+    }
+    assertThat(counts).isEqualTo(hasOnlySerf ? Set.of(2) : Set.of(2, 3));
+  }
+
+  /** Its publisher has ended, and another one wants to change more keys. */
+  @Test
+  void aNodeWithSomeOfTheKeysGivesThemBackFirst() {
+    BatchResponse part = new BatchResponse(State.LENT, true, 0, -1, "");
+    rollout.members(
+        List.of(
+            new Member("web3", true, List.of(), List.of()),
+            new Member("web4", true, List.of(), List.of())),
+        0);
+    assertThat(rollout.step(0).window()).isEqualTo(Window.QUESTION);
+    rollout.answered("web3", part, 1);
+    rollout.answered("web4", READY, 1);
+    Step step = rollout.step(2);
+    assertThat(step.window().isReturn()).isTrue();
+    assertThat(step.expected()).containsExactly("web3");
+    rollout.answered("web3", new BatchResponse(State.RETURNED, true, 0, 0, ""), 3);
+    assertThat(rollout.step(4).kind()).isEqualTo(Kind.END);
+    assertThat(rollout.end()).hasValue(End.BUSY); // So it is tried again soon.
+  }
+
+  @Test
+  void aNodeThatLeavesInItsTurnHasProvedNothing() {
+    List<Member> both =
+        List.of(
+            new Member("web3", true, List.of(), List.of()),
+            new Member("web4", true, List.of(), List.of()));
+    rollout.members(both, 0);
+    assertThat(rollout.step(0).window()).isEqualTo(Window.QUESTION);
+    both.forEach(member -> rollout.answered(member.name(), READY, 1));
+    Set<String> first = rollout.step(2).expected();
+    rollout.members(both.stream().filter(member -> !first.contains(member.name())).toList(), 3);
+    assertThat(rollout.step(3).expected()).hasSize(1).doesNotContainAnyElementsOf(first);
+    assertThat(rollout.turns()).isEmpty();
+  }
+}

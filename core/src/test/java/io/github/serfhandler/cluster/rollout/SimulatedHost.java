@@ -1,0 +1,146 @@
+package io.github.serfhandler.cluster.rollout;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.client.AgentStats;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.client.SerfConnectionException;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
+import io.github.serfhandler.config.Update;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A node that leads rollouts in a simulated fleet. All messages arrive at once. */
+final class SimulatedHost implements RolloutCoordinator.Host {
+  private final String name;
+  private final SimulatedRollout fleet;
+
+  /** Nodes whose handler has to finish something first. */
+  final Set<String> busy = new HashSet<>();
+
+  int queries;
+
+  /** The nodes that are known to have only Serf. */
+  final Set<String> serfOnly = new HashSet<>();
+
+  /** Whom any question has waited for. */
+  final Set<String> awaited = new HashSet<>();
+
+  /** Returns what nodes answer to a {@link ReachabilityQuery}, by their names. */
+  Function<ReachabilityQuery, Map<String, List<Doubt>>> users =
+      query -> known().collect(Collectors.toMap(node -> node.name, node -> List.of()));
+
+  final List<Update> published = new ArrayList<>();
+
+  /** Whether the Serf agent of this node does not answer. */
+  boolean isAway;
+
+  /** Whether the Serf agent of this node knows no other: it has just restarted. */
+  boolean isAlone;
+
+  /** Adds what the records of the nodes say to the catalog. */
+  UnaryOperator<Catalog> records = UnaryOperator.identity();
+
+  SimulatedHost(String name, SimulatedRollout fleet) {
+    this.name = name;
+    this.fleet = fleet;
+  }
+
+  @Override
+  public AgentStats stats() {
+    return new AgentStats(Map.of("agent", Map.of("name", name)));
+  }
+
+  @Override
+  public List<Member> members() {
+    if (isAway) {
+      throw new SerfConnectionException("cannot reach the Serf agent", true, null);
+    }
+    return known().map(SimulatedHost::member).toList();
+  }
+
+  @Override
+  public Catalog catalog() {
+    return records.apply(Catalog.of(members()));
+  }
+
+  private Stream<SimulatedNode> known() {
+    return fleet.nodes.stream().filter(node -> !isAlone || node.name.equals(name));
+  }
+
+  private static Member member(SimulatedNode node) {
+    String services =
+        String.join(",", node.services.stream().map(each -> "shop/" + each + ":80").toList());
+    return new Member(
+        node.name,
+        InetAddress.getLoopbackAddress(),
+        7946,
+        Map.of("products", "shop", "svc", services, "down", node.isDown() ? services : ""),
+        node.looksAlive ? MemberStatus.ALIVE : MemberStatus.FAILED);
+  }
+
+  @Override
+  public void query(
+      QueryRequest.Builder question,
+      Set<String> members,
+      Set<String> expected,
+      BiConsumer<String, Payload> answers) {
+    QueryRequest request = question.build();
+    awaited.addAll(expected);
+    if (request.name().equals(ReachabilityQuery.NAME)) {
+      users
+          .apply(ReachabilityQuery.parse(request.payload().bytes()))
+          .forEach(
+              (user, doubts) -> answers.accept(user, Payload.of(ReachabilityQuery.answer(doubts))));
+      return;
+    }
+    queries++;
+    BatchQuery query = BatchQuery.parse(request.payload().bytes()).query();
+    for (SimulatedNode node : known().toList()) {
+      if (!node.isUp
+          || !(request.filterNodes().isEmpty() || request.filterNodes().contains(node.name))) {
+        continue;
+      }
+      if (busy.contains(node.name)) {
+        answers.accept(node.name, Payload.ofText("error: busy: the handler scripts is running"));
+        continue;
+      }
+      BatchResponse answer = node.receive(query);
+      if (answer != null) {
+        answers.accept(node.name, Payload.of(answer.payload()));
+      }
+    }
+  }
+
+  @Override
+  public Set<String> serfOnly(Catalog members) {
+    return serfOnly;
+  }
+
+  @Override
+  public void offer(Update update) {
+    throw new AssertionError("all contents are short");
+  }
+
+  @Override
+  public void publish(Update update) {
+    published.add(update);
+  }
+
+  @Override
+  public long nanoTime() {
+    return fleet.now;
+  }
+}

@@ -1,0 +1,307 @@
+package io.github.serfhandler.cluster.status;
+
+import static io.github.serfhandler.client.MemberStatus.ALIVE;
+import static io.github.serfhandler.client.MemberStatus.FAILED;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.SerfOnlyNodes;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.testing.RecordingLog;
+import io.github.serfhandler.testkit.FakeAgent;
+import io.github.serfhandler.testkit.ManualClock;
+import io.github.serfhandler.testkit.Records;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(600)
+class ClusterMonitorTest {
+  /** Serf on all nodes: what does not answer is connected to. */
+  private static final ServerSocket SERF = serf();
+
+  private static final PassResult THREE = three(node("web1"));
+
+  private static final RolloutProgress ROLLOUT =
+      new RolloutProgress(new Key("mail", "db"), 13, 1, 2, "web2", false);
+
+  @TempDir Path folder;
+
+  private final FakeAgent agent = FakeAgent.start();
+  private final ManualClock clock = ManualClock.create();
+  private final AtomicLong nanos = new AtomicLong();
+  private final RecordingLog log = new RecordingLog();
+  private final ProblemList problems = new ProblemList(clock);
+  private final ClusterMonitor watch =
+      new ClusterMonitor(
+          () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
+          problems,
+          "1.0",
+          clock,
+          nanos::get,
+          log);
+
+  /** How many questions web3 misses. */
+  private final AtomicInteger missed = new AtomicInteger();
+
+  /** Runs once, before the agent responds to the next status query. */
+  private final AtomicReference<Runnable> duringNextQuery = new AtomicReference<>(() -> {});
+
+  /** The status queries that the agent has handled. */
+  private final AtomicInteger handled = new AtomicInteger();
+
+  private int questions;
+
+  @BeforeEach
+  void start() {
+    agent.on(
+        "query",
+        exchange -> {
+          exchange.reply();
+          if (!NodeStatus.QUERY.equals(exchange.request().field("Name"))) {
+            exchange.reply(Records.ack("web3"));
+            exchange.reply(Records.done());
+            return;
+          }
+          duringNextQuery.getAndSet(() -> {}).run();
+          boolean isMissed = missed.getAndUpdate(rest -> Math.max(0, rest - 1)) > 0;
+          handled.incrementAndGet();
+          for (String node : List.of("web1", "web2", isMissed ? "web1" : "web3")) {
+            exchange.reply(
+                Records.response(
+                    node,
+                    NodeStatus.of(
+                            "1.0",
+                            List.of(),
+                            Catalog.EMPTY,
+                            KnownNodes.NONE,
+                            Map.of(),
+                            "",
+                            List.of(ROLLOUT))
+                        .payload()));
+          }
+          exchange.reply(Records.done());
+        });
+    watch.use(file(), null);
+    watch.passed(THREE);
+  }
+
+  private static PassResult three(Member self) {
+    return three(self, node("web3"));
+  }
+
+  private static PassResult three(Member self, Member web3) {
+    return new PassResult(
+        new Snapshot("web1", Catalog.of(List.of(self, node("web2"), web3)), View.EMPTY, Map.of()),
+        List.of(),
+        List.of(),
+        List.of(),
+        List.of(),
+        Optional.empty());
+  }
+
+  private static ServerSocket serf() {
+    try {
+      return new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static Member node(String name) {
+    return new Member(name, SERF.getInetAddress(), SERF.getLocalPort(), Map.of(), ALIVE);
+  }
+
+  @AfterAll
+  static void closeSerf() throws IOException {
+    SERF.close();
+  }
+
+  private StateFile file() {
+    return new StateFile(new FileStore(clock, notice -> {}), folder, KnownNodes.FILE, log);
+  }
+
+  @AfterEach
+  void close() {
+    watch.close();
+    agent.close();
+  }
+
+  /** Lets some time pass and looks; then so many questions are sent. */
+  private void look(Duration later, int asked) {
+    long unused = nanos.addAndGet(later.toNanos());
+    clock.advance(later);
+    watch.look(/* isUrgent= */ true);
+    questions += asked;
+    await().untilAsserted(() -> assertThat(handled).hasValue(questions));
+  }
+
+  private void awaitProblem(String start) {
+    await()
+        .untilAsserted(
+            () -> assertThat(problems.look("web1")).singleElement().asString().startsWith(start));
+  }
+
+  @Test
+  @Tag("slow")
+  void showsANodeThatStaysSilent() {
+    look(Duration.ZERO, 1);
+    look(Duration.ofSeconds(4), 0);
+    look(Duration.ofSeconds(1), 1);
+    missed.set(3); // serf-handler restarts there.
+    look(Duration.ofSeconds(5), 4);
+    look(Duration.ofSeconds(5), 1); // So the answers have arrived.
+    assertThat(problems.look("web1")).isEmpty();
+    missed.set(8);
+    look(Duration.ofSeconds(5), 4);
+    awaitProblem("web3: serf-handler does not answer");
+    assertThat(watch.answer("web3")).isNotEmpty(); // Its first question after a restart.
+    assertThat(problems.look("web1")).isEmpty();
+    look(Duration.ofSeconds(5), 4);
+    awaitProblem("web3: serf-handler does not answer");
+    look(Duration.ofSeconds(5), 1);
+    await().untilAsserted(() -> assertThat(problems.look("web1")).isEmpty());
+  }
+
+  @Test
+  void forgetsTheSilenceOfANodeThatFailedAndCameBack() {
+    awaitSilenceOfWeb3();
+    watch.passed(three(node("web1"), web3(FAILED, Map.of())));
+    watch.passed(THREE);
+    assertThat(problems.look("web1")).isEmpty();
+  }
+
+  @Test
+  void forgetsTheSilenceOfANodeWhoseTagsHaveChanged() {
+    awaitSilenceOfWeb3();
+    watch.passed(THREE);
+    assertThat(problems.look("web1")).hasSize(1);
+    watch.passed(three(node("web1"), web3(ALIVE, Map.of("svc", "shop/web:80"))));
+    assertThat(problems.look("web1")).isEmpty();
+  }
+
+  @Test
+  void ignoresTheSilenceOfANodeThatRebootedDuringTheQuery() {
+    look(Duration.ZERO, 1);
+    look(Duration.ofSeconds(5), 1);
+    duringNextQuery.set(
+        () -> {
+          watch.passed(three(node("web1"), web3(FAILED, Map.of())));
+          watch.passed(THREE);
+        });
+    missed.set(4);
+    look(Duration.ofSeconds(5), 4);
+    // The next query starts only after the result of the previous one has been accepted.
+    AtomicReference<List<Problem>> shown = new AtomicReference<>();
+    duringNextQuery.set(() -> shown.set(problems.look("web1")));
+    look(Duration.ofSeconds(5), 1);
+    assertThat(shown.get()).isEmpty();
+  }
+
+  private void awaitSilenceOfWeb3() {
+    look(Duration.ZERO, 1);
+    look(Duration.ofSeconds(5), 1);
+    missed.set(4);
+    look(Duration.ofSeconds(5), 4);
+    awaitProblem("web3: serf-handler does not answer");
+  }
+
+  private static Member web3(MemberStatus status, Map<String, String> tags) {
+    return new Member("web3", SERF.getInetAddress(), SERF.getLocalPort(), tags, status);
+  }
+
+  @Test
+  void remembersWhereSerfHandlerHasAnswered() {
+    missed.set(1);
+    look(Duration.ZERO, 1);
+    look(Duration.ofSeconds(6), 1); // The first answers have arrived.
+    assertThat(NodeStatus.parse(watch.answer("web2")).version()).isEqualTo("1.0");
+    watch.writeStatus();
+    KnownNodes known = file().read(KnownNodes.NONE, KnownNodes::parse);
+    assertThat(known.hasHandler("web2")).isTrue();
+    assertThat(known.hasHandler("web3")).isTrue();
+  }
+
+  @Test
+  void savesWhoHasOnlySerfUntilSerfHandlerStartsThere() {
+    missed.set(Integer.MAX_VALUE);
+    look(Duration.ZERO, 1);
+    await().untilAsserted(() -> assertThat(savedSerfOnly()).containsExactly("web3"));
+    assertThat(watch.answer("web3")).isNotEmpty();
+    assertThat(savedSerfOnly()).isEmpty();
+  }
+
+  private Set<String> savedSerfOnly() {
+    long unused = nanos.addAndGet(Duration.ofSeconds(3).toNanos());
+    watch.writeStatus();
+    KnownNodes saved = file().read(KnownNodes.NONE, KnownNodes::parse);
+    return SerfOnlyNodes.of(THREE.snapshot().catalog(), saved, clock.millis());
+  }
+
+  @Test
+  void takesBackThatItWasRemoved() {
+    Member self =
+        new Member(
+            "web1",
+            SERF.getInetAddress(),
+            SERF.getLocalPort(),
+            Map.of("serf_handler", "removed"),
+            ALIVE);
+    watch.passed(three(self));
+    look(Duration.ZERO, 1);
+    await().untilAsserted(() -> assertThat(agent.requests("tags")).hasSize(1));
+    assertThat(agent.requests("tags").get(0).field("DeleteTags"))
+        .isEqualTo(List.of("serf_handler"));
+  }
+
+  @Test
+  void showsAChangeInTurnsOfAnotherProductWhileTheAnswersAreNew() {
+    look(Duration.ZERO, 1);
+    await().untilAsserted(() -> assertThat(watch.rollouts(List.of())).containsExactly(ROLLOUT));
+    RolloutProgress own = new RolloutProgress(ROLLOUT.key(), 13, 2, 2, "web2", false);
+    assertThat(watch.rollouts(List.of(own))).containsExactly(own);
+    agent.on("query", exchange -> exchange.reply()); // No more answers.
+    long unused = nanos.addAndGet(Duration.ofSeconds(31).toNanos());
+    assertThat(watch.rollouts(List.of())).isEmpty();
+  }
+
+  @Test
+  void asksShortlyBeforeTheNextLookOfAProgramThatComesRegularly() {
+    long minute = Duration.ofMinutes(1).toNanos();
+    assertThat(watch.waitForProgram(minute)).isZero();
+    assertThat(watch.waitForProgram(2 * minute)).isZero();
+    assertThat(watch.waitForProgram(3 * minute)).isEqualTo(minute * 5 / 6);
+    assertThat(watch.waitForProgram(3 * minute + 1)).as("a second program").isZero();
+  }
+}

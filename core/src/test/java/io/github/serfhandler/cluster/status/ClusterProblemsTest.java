@@ -1,0 +1,350 @@
+package io.github.serfhandler.cluster.status;
+
+import static io.github.serfhandler.catalog.Fixtures.member;
+import static io.github.serfhandler.client.MemberStatus.ALIVE;
+import static io.github.serfhandler.client.MemberStatus.FAILED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.CheckProfile;
+import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.KnownNodes.Port;
+import io.github.serfhandler.cluster.status.ClusterProblems.Evidence;
+import io.github.serfhandler.service.DownReasons;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ClusterProblemsTest {
+  private static final long NOW = 1_000_000;
+
+  private Map<String, Map<String, String>> reasons = Map.of();
+  private KnownNodes known = KnownNodes.NONE;
+  private Map<String, Boolean> isFailedForOthers = Map.of();
+
+  private static Member node(int number, MemberStatus status, String... tags) {
+    return member("web" + number, "10.0.0." + number, status, tags);
+  }
+
+  /** Returns the lines of the problems, with their severity. */
+  private List<String> problems(Member... members) {
+    return problems(Catalog.of(List.of(members)));
+  }
+
+  private List<String> problems(Catalog catalog) {
+    Snapshot snapshot = new Snapshot("web1", catalog, View.EMPTY, Map.of());
+    Evidence evidence = new Evidence(new DownReasons(reasons), known, isFailedForOthers);
+    List<String> lines = new ArrayList<>();
+    ClusterProblems.of(snapshot, evidence, NOW)
+        .forEach(problem -> lines.add(problem.severity().word() + " " + problem));
+    return lines;
+  }
+
+  @Test
+  void findsNothingInAHealthyCluster() {
+    assertThat(problems(node(1, ALIVE))).isEmpty();
+    assertThat(problems(node(1, ALIVE, "svc=shop/web:80"), node(2, MemberStatus.LEFT))).isEmpty();
+  }
+
+  @Test
+  void namesOnlyItselfWhenAllOthersFailed() {
+    assertThat(
+            problems(
+                node(1, ALIVE), node(2, FAILED, "svc=shop/web:80"), node(3, FAILED, "svc=a/b:1")))
+        .containsExactly(
+            "critical web1: this node sees no other: web2, web3 failed; check its own network, or"
+                + " the key (encrypt_key) of its Serf agent");
+  }
+
+  @Test
+  void findsANodeWhoseRestartedAgentKnowsNobody() {
+    Catalog both = Catalog.of(List.of(node(1, ALIVE), node(2, ALIVE)));
+    Catalog alone = Catalog.of(List.of(node(1, ALIVE)));
+    long lostAt = NOW - KnownNodes.JOIN_MILLIS;
+    known = KnownNodes.NONE.next("web1", both, true, lostAt).next("web1", alone, true, lostAt);
+    assertThat(problems(node(1, ALIVE)))
+        .containsExactly(
+            "critical web1: this node sees no other: it saw web2 until 1970-01-01T00:16:35Z; check"
+                + " its own network, or the key (encrypt_key) of its Serf agent; then run: serf"
+                + " join 10.0.0.2:7946");
+    known = known.with(Map.of("web2", Port.OPEN));
+    assertThat(problems(node(1, ALIVE), node(3, ALIVE)))
+        .containsExactly(
+            "critical web2: Serf runs there, but apart from this cluster: they were members before,"
+                + " and did not find the others after a restart; unless they belong to another"
+                + " cluster now, run: serf join 10.0.0.2:7946");
+  }
+
+  @Test
+  void warnsWhileARestartedAgentHasNotYetRejoined() {
+    Catalog both = Catalog.of(List.of(node(1, ALIVE), node(2, ALIVE)));
+    Catalog alone = Catalog.of(List.of(node(1, ALIVE)));
+    known = KnownNodes.NONE.next("web1", both, true, NOW).next("web1", alone, true, NOW);
+    assertThat(problems(alone))
+        .singleElement()
+        .asString()
+        .startsWith("warning web1: this node sees no other")
+        .contains("not yet rejoined web2");
+    known = known.next("web1", both, false, NOW);
+    assertThat(problems(both)).isEmpty();
+  }
+
+  @Test
+  void staysCriticalWhenSerfForgetsAllPeersAfterADayOfIsolation() {
+    Catalog failed = Catalog.of(List.of(node(1, ALIVE), node(2, FAILED)));
+    Catalog alone = Catalog.of(List.of(node(1, ALIVE)));
+    long reapedAt = 1 + Duration.ofDays(1).toMillis();
+    KnownNodes isolated = KnownNodes.NONE.next("web1", failed, false, 1);
+    Snapshot snapshot = new Snapshot("web1", alone, View.EMPTY, Map.of());
+    Evidence reaped =
+        new Evidence(DownReasons.NONE, isolated.next("web1", alone, false, reapedAt), Map.of());
+    assertThat(ClusterProblems.of(snapshot, reaped, reapedAt + KnownNodes.JOIN_MILLIS))
+        .singleElement()
+        .asString()
+        .contains("this node sees no other: it saw web2");
+    known = isolated.next("web1", alone, false, 2);
+    assertThat(problems(alone)).as("after force-leave -prune").isEmpty();
+  }
+
+  @Test
+  void warnsOfADrainedMachineThatStaysOffFor15Minutes() {
+    long limit = Duration.ofMinutes(15).toMillis();
+    known = KnownNodes.NONE.next("web1", drained(FAILED, ALIVE), true, NOW - limit - 1);
+    known = known.next("web1", drained(FAILED, FAILED), false, NOW - limit);
+    known = KnownNodes.parse(known.json()).next("web1", drained(FAILED, FAILED), true, NOW);
+    assertThat(problems(drained(FAILED, FAILED)))
+        .satisfiesExactly(
+            recent -> assertThat(recent).startsWith("note web3: "),
+            overdue ->
+                assertThat(overdue)
+                    .startsWith("warning web2: drained and off for more than 15 minutes")
+                    .endsWith("serf force-leave web2"));
+  }
+
+  @Test
+  void countsEachRebootOfADrainedMachineOnItsOwn() {
+    known = KnownNodes.NONE.next("web1", drained(FAILED, ALIVE), true, 1);
+    known = known.next("web1", drained(ALIVE, ALIVE), false, NOW - 1);
+    known = known.next("web1", drained(FAILED, ALIVE), false, NOW);
+    assertThat(problems(drained(FAILED, ALIVE))).singleElement().asString().startsWith("note web2");
+  }
+
+  /** Returns a cluster in which web2 and web3 are drained and have these statuses. */
+  private static Catalog drained(MemberStatus web2, MemberStatus web3) {
+    return withReason(
+        Catalog.of(
+            List.of(
+                node(1, ALIVE, "svc=shop/web:80"),
+                node(2, web2, "svc=shop/web:80", "down=shop/web:80"),
+                node(3, web3, "svc=shop/web:80", "down=shop/web:80"),
+                node(4, ALIVE))),
+        "drained since noon");
+  }
+
+  @Test
+  void tellsWhichServicesAFailedNodeHad() {
+    Member web2 = node(2, FAILED, "svc=shop/web:80,shop/db:1");
+    Member web3 = node(3, FAILED, "svc=shop/web:80");
+    Member[] members = {
+      node(1, ALIVE, "svc=shop/web:80"), web2, web3, node(4, ALIVE), node(5, ALIVE), node(6, ALIVE)
+    };
+    assertThat(problems(members))
+        .containsExactly(
+            "critical web2: no instance of shop/db is in service: its node failed; start its Serf"
+                + " agent again",
+            "warning web3: node failed: shop/web has 1 of 3 in use; start its Serf agent again");
+    isFailedForOthers = Map.of("web2", true, "web3", false);
+    assertThat(problems(members))
+        .first()
+        .asString()
+        .endsWith("again; if it is gone for good, run: serf force-leave web2");
+    assertThat(problems(members))
+        .last()
+        .asString()
+        .endsWith("check the network between this node and web3: others reach it");
+  }
+
+  /** As after a new host name: Serf keeps the old one for a day. */
+  @Test
+  void aNodeWithANewNameIsNotLost() {
+    Member[] members = {
+      node(1, ALIVE),
+      member("db", "10.0.0.2", FAILED, "svc=shop/web:80,shop/db:1"),
+      node(2, ALIVE, "svc=shop/web:80")
+    };
+    assertThat(problems(members)).isEmpty();
+    assertThat(problems(members[0], members[1])).hasSize(1);
+  }
+
+  @Test
+  void aRebootAfterADrainIsOnlyANote() {
+    Catalog members =
+        Catalog.of(
+            List.of(
+                node(1, ALIVE, "svc=shop/web:80"),
+                node(2, FAILED, "svc=shop/web:80", "down=shop/web:80"),
+                node(3, ALIVE)));
+    assertThat(problems(withReason(members, "drained since noon")))
+        .singleElement()
+        .asString()
+        .startsWith("note web2: away after a drain");
+    assertThat(problems(withReason(members, "check failed at noon")))
+        .singleElement()
+        .asString()
+        .startsWith("warning web2: node failed");
+  }
+
+  /** Returns a catalog whose instances say why they are down, as their records do. */
+  static Catalog withReason(Catalog members, String reason) {
+    return members.with(
+        members.nodes().stream()
+            .map(node -> node.with(one -> one.down() ? one.withReason(reason) : one))
+            .toList());
+  }
+
+  @Test
+  void looksAtTheNetworkFirstWhenMostNodesFailed() {
+    assertThat(problems(node(1, ALIVE), node(2, ALIVE), node(3, FAILED), node(4, FAILED)))
+        .containsExactly(
+            "critical web3, web4: node failed: no service is affected; check the network between them"
+                + " and this node, and their keys: serf keys -list");
+  }
+
+  @Test
+  void doesNotAdviseToRemoveNodesThatFailedTogether() {
+    isFailedForOthers = Map.of("web4", true, "web5", true);
+    Member[] half = {node(1, ALIVE), node(2, ALIVE), node(3, ALIVE)};
+    assertThat(problems(half[0], half[1], half[2], node(4, FAILED), node(5, FAILED)))
+        .containsExactly(
+            "warning web4, web5: node failed: no service is affected; check the network between them"
+                + " and this node; where it works, start the Serf agent again");
+    assertThat(problems(half[0], half[1], half[2], node(4, FAILED)))
+        .singleElement()
+        .asString()
+        .endsWith("serf force-leave web4");
+  }
+
+  @Test
+  void tellsManyServicesOfANodeInOneProblem() {
+    String services = "shop/a:1,shop/b:2,shop/c:3,shop/d:4,shop/e:5";
+    Member web2 = node(2, ALIVE, "svc=" + services, "down=" + services);
+    Map<String, String> down = new HashMap<>();
+    for (String service : services.split(",", -1)) {
+      down.put(service, "check failed at noon: " + service);
+    }
+    reasons = Map.of("web2", down);
+    assertThat(problems(web2))
+        .containsExactly(
+            "critical web2: no instance of shop/a, shop/b, shop/c and 2 more is in service: shop/a:"
+                + " check failed at noon: shop/a:1; 0 of 1 in use; see each step: serf-handler why shop/a");
+    assertThat(problems(node(1, ALIVE, "svc=" + services), web2))
+        .singleElement()
+        .asString()
+        .startsWith("warning web2: shop/a, shop/b, shop/c and 2 more are out of service: shop/a: ");
+    down.replaceAll((service, reason) -> "drained since yesterday");
+    assertThat(problems(web2)).singleElement().asString().endsWith(": serf-handler undrain");
+  }
+
+  @Test
+  void reportsWhatIsOutOfServiceUnlessItIsDrained() {
+    Member web1 = node(1, ALIVE, "svc=shop/web:80");
+    Member web2 = node(2, ALIVE, "svc=shop/web:80", "down=shop/web:80");
+    assertThat(problems(web1, web2)).isEmpty(); // Nobody has asked it, or only Serf runs there.
+    assertThat(problems(web2))
+        .containsExactly(
+            "critical web2: no instance of shop/web is in service: a check fails, or it is drained;"
+                + " 0 of 1 in use; see each step: serf-handler why shop/web");
+    reasons = Map.of("web2", Map.of("shop/web:80", "drained since yesterday"));
+    assertThat(problems(web1, web2)).isEmpty();
+    assertThat(problems(web2))
+        .containsExactly(
+            "critical web2: no instance of shop/web is in service: drained since yesterday;"
+                + " 0 of 1 in use; bring it back there: serf-handler undrain shop/web");
+    reasons = Map.of("web2", Map.of("shop/web:80", "check failed at noon: HTTP 500"));
+    assertThat(problems(web1, web2))
+        .containsExactly(
+            "warning web2: shop/web is out of service: check failed at noon: HTTP 500; 1 of 2 in use; see each"
+                + " step: serf-handler why shop/web");
+  }
+
+  /** The nodes never leave out the last instances of a service. */
+  @Test
+  void drainedInstancesThatStayInUseAreNoOutage() {
+    Member web1 = node(1, ALIVE, "svc=shop/web:80", "down=shop/web:80");
+    Member web2 = node(2, ALIVE, "svc=shop/web:80", "down=shop/web:80");
+    Map<String, String> drained = Map.of("shop/web:80", "drained since yesterday");
+    reasons = Map.of("web1", drained, "web2", drained);
+    assertThat(problems(web1, web2))
+        .containsExactly(
+            "warning web1, web2: all instances of shop/web are drained, so they stay in use: web1:"
+                + " drained since yesterday; web2: drained since yesterday; 2 of 2 in use; bring it back there:"
+                + " serf-handler undrain shop/web");
+    assertThat(problems(web1, node(2, FAILED, "svc=shop/web:80"), node(3, ALIVE)))
+        .first()
+        .asString()
+        .startsWith("critical web1, web2: no instance of shop/web is in service: web2 failed;");
+    reasons = Map.of("web1", drained, "web2", Map.of("shop/web:80", "returns after 2 successes"));
+    assertThat(problems(web1, web2))
+        .singleElement()
+        .asString()
+        .startsWith("critical ")
+        .contains("; 2 of 2 still get requests, as no other is left;")
+        .endsWith("see each step: serf-handler why shop/web");
+  }
+
+  @Test
+  void aStandbyIsNormalOnlyWhileAnInstanceIsActive() {
+    String[] down = {"svc=shop/db:1", "down=shop/db:1", "starting=shop/db:1"};
+    InstanceMetadata standby = InstanceMetadata.NONE.with(new CheckProfile(false, 3, true));
+    Catalog pair = Catalog.of(List.of(node(1, ALIVE, down), node(2, ALIVE, "svc=shop/db:1")));
+    reasons = Map.of("web1", Map.of("shop/db:1", "check failed at noon: not the leader"));
+    assertThat(problems(pair)).singleElement().asString().startsWith("warning web1: shop/db");
+
+    Node web1 = pair.nodes().get(0).with(one -> one.with(standby));
+    assertThat(problems(pair.with(List.of(web1)))).isEmpty();
+
+    Catalog none = Catalog.of(List.of(node(1, ALIVE, down), node(2, ALIVE, down)));
+    assertThat(problems(none.with(List.of(web1))))
+        .singleElement()
+        .asString()
+        .startsWith("critical web1, web2: no instance of shop/db")
+        .contains("0 of 2 in use");
+  }
+
+  @Test
+  void joinsNodesWithTheSameFault() {
+    assertThat(problems(node(1, ALIVE, "svc=x"), node(2, ALIVE, "svc=x"), node(3, ALIVE)))
+        .singleElement()
+        .asString()
+        .startsWith("warning web1, web2: a tag cannot be used: tag \"svc\"")
+        .endsWith(
+            "then run: systemctl kill --kill-who=main -s HUP serf"); // One set at run time would be
+    // lost.
+  }
+
+  @Test
+  void notesWhatIsDrainedForMoreThanADay() {
+    Member web1 = node(1, ALIVE, "svc=shop/web:80");
+    Member web2 = node(2, ALIVE, "svc=shop/web:80,shop/db:1", "down=shop/web:80");
+    Instant dayAgo = Instant.ofEpochMilli(NOW).minus(Duration.ofDays(1));
+    reasons = Map.of("web2", Map.of("shop/web:80", "drained since " + dayAgo + ": by alice"));
+    assertThat(problems(web1, web2)).isEmpty();
+    String reason = "drained since " + dayAgo.minusSeconds(1) + ": by alice";
+    reasons = Map.of("web2", Map.of("shop/web:80", reason));
+    assertThat(problems(web1, web2))
+        .containsExactly(
+            "note web2: drained for more than a day: shop/web: "
+                + reason
+                + "; if it was forgotten, run there: serf-handler undrain shop/web");
+  }
+}

@@ -1,0 +1,245 @@
+package io.github.serfhandler.cluster.status;
+
+import static io.github.serfhandler.catalog.Fixtures.member;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.cluster.KnownNodes.Port;
+import io.github.serfhandler.cluster.status.NodeStatus.Keys;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.discovery.FailedMembers;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class ClusterStatusTest {
+  private static final Key DB = new Key("shop", "db");
+
+  private static final Problem FILE = Problem.critical(Kind.FILE, "haproxy.cfg is out of date");
+
+  private final Map<String, NodeStatus> answers = new HashMap<>();
+  private Snapshot snapshot =
+      snapshot(
+          member("web1", MemberStatus.ALIVE),
+          member("web2", MemberStatus.ALIVE),
+          member("web3", MemberStatus.ALIVE));
+
+  private static Snapshot snapshot(Member... members) {
+    return new Snapshot("web1", Catalog.of(List.of(members)), View.EMPTY, Map.of());
+  }
+
+  private void answer(String node, Keys keys, Problem... problems) {
+    FailedMembers none = new FailedMembers(List.of(), false);
+    answers.put(
+        node, new NodeStatus("1", List.of(problems), 0, none, Map.of("shop", keys), "", List.of()));
+  }
+
+  private ClusterStatus status(String... asked) {
+    return new ClusterStatus(answers, Set.of(asked), Set.of(), Map.of());
+  }
+
+  @Test
+  void namesNodesThatShouldHaveAnswered() {
+    answer("web1", new Keys("a", 1, 0));
+    assertThat(status("web2", "web3").problems(snapshot))
+        .singleElement()
+        .asString()
+        .startsWith("web2, web3: serf-handler does not answer");
+    assertThat(status("web3").incomplete()).containsExactly("web3");
+    assertThat(status().problems(snapshot)).isEmpty(); // There is only Serf.
+    snapshot = snapshot(member("web1", MemberStatus.ALIVE), member("web3", MemberStatus.FAILED));
+    assertThat(status("web2", "web3").problems(snapshot)).isEmpty();
+  }
+
+  /** Only that node knows whether Serf rejects its key. */
+  @Test
+  void advisesNoRestartOfASilentNode() {
+    assertThat(status("web2").problems(snapshot))
+        .singleElement()
+        .asString()
+        .contains("Serf rejects its key (rpc.auth)", "give it the rpc_auth of its Serf agent")
+        .doesNotContain("restart");
+  }
+
+  @Test
+  void missesNoNodeThatWasJustRenamedOrDrained() {
+    Member self = member("web1", MemberStatus.ALIVE);
+    Member before = member("old", "10.0.0.2", MemberStatus.ALIVE);
+    snapshot = snapshot(self, before, member("new", "10.0.0.2", MemberStatus.ALIVE));
+    assertThat(status("old").problems(snapshot)).isEmpty();
+    assertThat(status("old", "new").problems(snapshot)).hasSize(1);
+    Member down = member("web2", "10.0.0.2", MemberStatus.ALIVE, "svc=a/b:1", "down=a/b:1");
+    for (String reason : List.of("drained since noon", "check failed at noon")) {
+      Catalog catalog = ClusterProblemsTest.withReason(Catalog.of(List.of(self, down)), reason);
+      assertThat(status("web2").problems(new Snapshot("web1", catalog, View.EMPTY, Map.of())))
+          .extracting(Problem::isNote)
+          .containsExactly(reason.startsWith("drained"));
+    }
+  }
+
+  @Test
+  void tellsThatTheAgentOfThisNodeHangs() {
+    answer("web2", new Keys("a", 1, 0));
+    assertThat(status("web1", "web2").problems(snapshot))
+        .singleElement()
+        .asString()
+        .startsWith("web1: serf-handler does not answer")
+        .endsWith("systemctl status serf-handler");
+  }
+
+  @Test
+  void looksAtItsOwnNetworkFirstIfNobodyCanBeReached() {
+    answer("web1", new Keys("a", 1, 0));
+    Set<String> others = Set.of("web1", "web2", "web3");
+    ClusterStatus status =
+        new ClusterStatus(
+            answers, others, Set.of(), Map.of("web2", Port.CLOSED, "web3", Port.CLOSED));
+    assertThat(status.problems(snapshot))
+        .singleElement()
+        .asString()
+        .startsWith("web1: this node sees no other: Serf takes others for alive, but nothing");
+    status =
+        new ClusterStatus(
+            answers, others, Set.of(), Map.of("web2", Port.CLOSED, "web3", Port.OPEN));
+    assertThat(status.problems(snapshot))
+        .extracting(Problem::toString)
+        .satisfiesExactly(
+            one -> assertThat(one).startsWith("web2: cannot be reached from web1"),
+            one -> assertThat(one).startsWith("web3: serf-handler does not answer"));
+  }
+
+  @Test
+  void tellsTheProblemsOfOtherNodes() {
+    answer("web1", new Keys("a", 1, 0), FILE);
+    answer("web2", new Keys("a", 1, 0), FILE);
+    assertThat(status().problems(snapshot)).containsExactly(FILE.on(List.of("web2")));
+    NodeStatus many =
+        new NodeStatus(
+            "1", List.of(), 3, new FailedMembers(List.of(), false), Map.of(), "", List.of());
+    answers.put("web2", many);
+    assertThat(status().problems(snapshot))
+        .singleElement()
+        .hasToString("web2: has more problems; see there: serf-handler status");
+  }
+
+  @Test
+  void findsKeysThatDifferOnceTheyHadTimeToSpread() {
+    answer("web1", new Keys("new", 8, 1)); // Published a moment ago.
+    answer("web2", new Keys("old", 7, 0));
+    answer("web3", new Keys("old", 7, 0));
+    assertThat(status().incomplete()).isEmpty();
+    answer("web1", new Keys("new", 8, 0));
+    assertThat(status().incomplete()).containsExactly("web2", "web3");
+    answer("web1", new Keys("new", 5000, 10)); // Somebody publishes all the time.
+    answer("web2", new Keys("newer", 5001, 11));
+    assertThat(status().problems(snapshot))
+        .singleElement()
+        .asString()
+        .startsWith("web3: configuration of shop is not in sync")
+        .endsWith("serf-handler config status shop");
+    Problem cause = Problem.critical(Kind.CONFIG, "shop/db is missing").naming("shop/db");
+    answer("web3", answers.get("web3").keys().get("shop"), cause);
+    assertThat(status().problems(snapshot)).containsExactly(cause.on(List.of("web3")));
+  }
+
+  @Test
+  void takesTheMajorityForRightIfAllAreEquallyNew() {
+    answer("web1", new Keys("b", 7, 0));
+    answer("web2", new Keys("a", 7, 0));
+    answer("web3", new Keys("b", 7, 0));
+    assertThat(status().incomplete()).containsExactly("web2");
+    answer("web3", new Keys("b", 7, 1));
+    assertThat(status().incomplete()).isEmpty();
+  }
+
+  @Test
+  void comparesWhichMembersHaveFailed() {
+    answers.put("web1", failed(List.of("web5", "web6"), false));
+    answers.put("web2", failed(List.of("web5"), false));
+    answers.put("web3", failed(List.of("web5"), true));
+    ClusterStatus status = new ClusterStatus(answers, Set.of(), Set.of("web5", "web6"), Map.of());
+    assertThat(status.isFailedForOthers("web1")).isEqualTo(Map.of("web5", true, "web6", false));
+  }
+
+  @Test
+  void findsANodeThatHasLostOthersAlone() {
+    answers.put("web1", failed(List.of(), false));
+    answers.put("web2", failed(List.of(), false));
+    answers.put("web3", failed(List.of("web2"), false));
+    assertThat(status().incomplete()).containsExactly("web3");
+    assertThat(status().problems(snapshot))
+        .singleElement()
+        .asString()
+        .startsWith("web3: it has lost members that other nodes reach: failed only there: web2");
+  }
+
+  @Test
+  void tellsOfAFailedNodeThatThisOneForgotWhenItsSerfRestarted() {
+    answers.put("web1", failed(List.of(), false));
+    answers.put("web2", failed(List.of(), false));
+    answers.put("web3", failed(List.of("db1"), false));
+    assertThat(status().problems(snapshot))
+        .singleElement()
+        .asString()
+        .startsWith("db1: node failed: web3 lists it; Serf has restarted here since")
+        .endsWith("run on web3: serf force-leave db1");
+    snapshot = snapshot(member("web1", MemberStatus.ALIVE), member("db1", MemberStatus.LEFT));
+    assertThat(status().problems(snapshot)).isEmpty();
+  }
+
+  /** As after a new machine got the address of one of another cluster. */
+  @Test
+  void findsNodesOfAnotherFleet() {
+    FailedMembers none = new FailedMembers(List.of(), false);
+    List.of("web1", "web2", "web3")
+        .forEach(
+            node ->
+                answers.put(
+                    node,
+                    new NodeStatus(
+                        "1",
+                        List.of(),
+                        0,
+                        none,
+                        Map.of(),
+                        node.equals("web3") ? "b" : "a",
+                        List.of())));
+    assertThat(status().problems(snapshot))
+        .singleElement()
+        .asString()
+        .startsWith("web3: config.fleet is not the same as on the other nodes");
+  }
+
+  @Test
+  void aVersionOnItsWayIsNoProblem() {
+    answers.put("web1", heard(new RolloutProgress(DB, 13, 3, 20, "web1", false)));
+    answers.put("web2", heard(new RolloutProgress(DB, 13, 7, 20, "web1", false)));
+    assertThat(status().problems(snapshot)).isEmpty();
+    assertThat(status().rollouts())
+        .singleElement()
+        .hasToString("shop/db version 13 is on its way: 7 of 20 nodes, from web1");
+    answers.put("web1", heard(new RolloutProgress(DB, 13, 4, 20, "web1", true)));
+    assertThat(status().rollouts())
+        .singleElement()
+        .hasToString("shop/db version 13 is taken back from the nodes that have it");
+  }
+
+  private static NodeStatus heard(RolloutProgress rollout) {
+    FailedMembers none = new FailedMembers(List.of(), false);
+    return new NodeStatus("1", List.of(), 0, none, Map.of(), "", List.of(rollout));
+  }
+
+  private static NodeStatus failed(List<String> names, boolean more) {
+    return new NodeStatus(
+        "1", List.of(), 0, new FailedMembers(names, more), Map.of(), "", List.of());
+  }
+}

@@ -1,0 +1,33 @@
+package io.github.serfhandler.cluster.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Trust;
+import io.github.serfhandler.config.UpdateValidator;
+import io.github.serfhandler.files.FileStore;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ConfigFreshnessTest {
+  /** Others would take a new node for one that is not in sync. */
+  @Test
+  void tellsNoKeysInTheSecondsAfterTheStart(@TempDir Path folder) {
+    Clock clock = Clock.systemUTC();
+    ConfigStore store =
+        new ConfigStore(folder, new FileStore(clock, notice -> {}), clock, 1, notice -> {});
+    AtomicLong now = new AtomicLong();
+    ConfigFreshness keys =
+        new ConfigFreshness(
+            new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL), now::get);
+    assertThat(keys.read(Set.of("shop"))).isEmpty();
+    now.addAndGet(Duration.ofSeconds(8).toNanos());
+    assertThat(keys.read(Set.of("shop"))).containsOnlyKeys("shop");
+  }
+}

@@ -1,0 +1,260 @@
+package io.github.serfhandler.cluster.status;
+
+import static io.github.serfhandler.testing.FrozenMessages.FOURTH;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.SerfOnlyNodes;
+import io.github.serfhandler.cluster.reachability.ConsumerReport;
+import io.github.serfhandler.cluster.reachability.ConsumerReports;
+import io.github.serfhandler.cluster.reachability.ConsumerVerdict;
+import io.github.serfhandler.cluster.reachability.DependencyQuery;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
+import io.github.serfhandler.cluster.reachability.ReachabilityTrackerTest;
+import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.discovery.FailedMembers;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.service.DrainAckQuery;
+import io.github.serfhandler.testing.FrozenMessages.Message;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Reads and writes the tags of released nodes and their messages about status, drains and
+ * reachability. Several decisions depend on the sentences in these messages.
+ */
+class FrozenStatusMessagesTest {
+  private final Snapshot snapshot =
+      ReachabilityTrackerTest.snapshot(FOURTH.members().toArray(Member[]::new));
+
+  private static ConsumerReports uses(String part) {
+    return ConsumerReports.parse(
+        Map.of("m1", FOURTH.find(ConsumerReports.QUERY, "response", part).payload()));
+  }
+
+  private static String notYet(String part) {
+    return DrainAckQuery.reason(FOURTH.find(DrainAckQuery.NAME, "response", part).text())
+        .orElseThrow();
+  }
+
+  private static DownReasons reasons(String node, String part) {
+    return DownReasons.parse(
+        Map.of(node, FOURTH.find(DownReasons.QUERY, "response", part).payload()));
+  }
+
+  private static String reason(String part) {
+    return reasons("any", part).byNode().values().stream()
+        .flatMap(byService -> byService.values().stream())
+        .filter(reason -> reason.contains(part))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private Instance instance(String service) {
+    return snapshot.view().instances("shop", service).get(0);
+  }
+
+  @Test
+  void readsTheTags() {
+    Node node = snapshot.node("m2").orElseThrow();
+    assertThat(snapshot.catalog().nodes()).allMatch(one -> one.problems().isEmpty());
+    assertThat(node.services())
+        .extracting(
+            ServiceRegistration::toString, ServiceRegistration::down, ServiceRegistration::starting)
+        .contains(
+            tuple("shop/web:8080", false, false),
+            tuple("shop/remote:192.0.2.22:8082", false, false),
+            tuple("shop/app:8080", true, false),
+            tuple("shop/new:8084", true, true));
+    assertThat(instance("web").source().weight()).isEqualTo(50);
+    assertThat(instance("web").source().check()).isEqualTo("/missing");
+  }
+
+  @Test
+  void readsAndWritesTheStatusOfNodes() {
+    List<NodeStatus> all = new ArrayList<>();
+    for (Message frozen : FOURTH.all(NodeStatus.QUERY, "response")) {
+      NodeStatus status = NodeStatus.parse(frozen.bytes());
+      // An unknown severity, kind or command of a remedy would be replaced.
+      assertThat(status.payload()).asString(UTF_8).isEqualTo(frozen.text());
+      all.add(status);
+    }
+    assertThat(all)
+        .anyMatch(NodeStatus::isUser)
+        .anyMatch(one -> one.failed().names().equals(List.of("m5")));
+    assertThat(all.stream().flatMap(one -> one.problems().stream()))
+        .extracting(Problem::severity, Problem::kind, Problem::about)
+        .contains(tuple(Problem.Severity.CRITICAL, Problem.Kind.REACH, "shop/closed"));
+    assertThat(all.stream().flatMap(one -> one.rollouts().stream()))
+        .extracting(one -> one.key().toString(), RolloutProgress::version, RolloutProgress::from)
+        .contains(tuple("shop/limits", 2L, "m1"));
+  }
+
+  @Test
+  void writesTheSameListsOfMembers() {
+    assertThat(FailedMembers.of(snapshot.catalog()).payload())
+        .isEqualTo(FOURTH.find(FailedMembers.QUERY, "response", "m5").bytes());
+    assertThat(SerfOnlyNodes.answer(snapshot.catalog(), KnownNodes.NONE, 0))
+        .isEqualTo(FOURTH.find(SerfOnlyNodes.QUERY, "response", "").bytes());
+  }
+
+  @Test
+  void readsAndWritesWhichServicesNodesUse() {
+    for (Message frozen : FOURTH.all(ConsumerReports.QUERY, "query")) {
+      // The reader raises the age of a proof to one second.
+      assertThat(DependencyQuery.parse(frozen.bytes()).payload())
+          .asString(UTF_8)
+          .isEqualTo(frozen.text().replace("\"proof\":0", "\"proof\":1000"));
+    }
+    for (Message frozen : FOURTH.all(ConsumerReports.QUERY, "response")) {
+      ConsumerReports uses = ConsumerReports.parse(Map.of("m1", frozen.payload()));
+      assertThat(
+              ConsumerReports.answer(
+                  requireNonNull(uses.uses().get("m1")), Set.of(), !uses.pending().isEmpty()))
+          .asString(UTF_8)
+          .isEqualTo(frozen.text());
+    }
+    assertThat(uses("HAProxy").of("shop/web"))
+        .containsExactly(
+            new ConsumerReport(
+                "m1",
+                "HAProxy",
+                "shop/web",
+                1,
+                0,
+                new TreeMap<>(Map.of("m2", "it answers with the status 404")),
+                false,
+                false));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "shop/web, serf-handler why",
+    "shop/remote, announce an address",
+    "shop/closed, listen on all addresses"
+  })
+  void choosesTheRemedyByTheReasonOfTheConsumer(String service, String remedy) {
+    List<ConsumerReport> users = uses("HAProxy").of(service);
+    assertThat(users.get(0).problem(users).remedy()).contains(remedy);
+  }
+
+  @Test
+  void readsAndWritesReachabilityChecks() {
+    for (Message frozen : FOURTH.all(ReachabilityQuery.NAME, "query")) {
+      assertThat(ReachabilityQuery.parse(frozen.bytes()).payload()).isEqualTo(frozen.bytes());
+    }
+    List<Doubt> all = new ArrayList<>();
+    for (Message frozen : FOURTH.all(ReachabilityQuery.NAME, "response")) {
+      List<Doubt> doubts = ReachabilityQuery.doubts(frozen.bytes());
+      assertThat(ReachabilityQuery.answer(doubts)).asString(UTF_8).isEqualTo(frozen.text());
+      all.addAll(doubts);
+    }
+    assertThat(all)
+        .extracting(Doubt::node, Doubt::reason, Doubt::isFailure)
+        .contains(
+            tuple("m2", "shop/closed at 127.0.0.2:8081: connection refused", true),
+            tuple("m2", "shop/web at 127.0.0.2:8080: connecting", false));
+  }
+
+  @Test
+  void readsAndWritesTheQueriesOfADrain() {
+    for (Message frozen : FOURTH.all(DrainAckQuery.NAME, "query")) {
+      assertThat(DrainAckQuery.parse(frozen.bytes()).payload()).isEqualTo(frozen.bytes());
+    }
+    assertThat(FOURTH.all(DrainAckQuery.NAME, "response"))
+        .anyMatch(frozen -> frozen.text().equals(DrainAckQuery.DONE))
+        .allMatch(
+            frozen ->
+                frozen.text().equals(DrainAckQuery.DONE)
+                    || DrainAckQuery.reason(frozen.text()).isPresent());
+
+    DrainAckQuery drain =
+        DrainAckQuery.parse(FOURTH.find(DrainAckQuery.NAME, "query", "shop/pair").bytes());
+    assertThat(drain).isEqualTo(new DrainAckQuery("m2", List.of("shop/pair:8080"), false));
+    assertThat(notYet("stays in use")).endsWith(DrainAckQuery.KEPT);
+    assertThat(drain.answer(snapshot, () -> ""))
+        .isEqualTo(FOURTH.find(DrainAckQuery.NAME, "response", "stays in use").text());
+  }
+
+  @Test
+  void decidesByTheSentencesWhetherAnInstanceIsUnreachable() {
+    ConsumerReports uses = uses("HAProxy");
+    assertThat(
+            ConsumerVerdict.failure(
+                instance("closed"), uses, Map.of("m1", notYet("shop/closed at"))))
+        .contains("connection refused");
+    assertThat(ConsumerVerdict.failure(instance("web"), uses, Map.of("m1", notYet("shop/web: "))))
+        .contains("status 404");
+    assertThat(ConsumerVerdict.failure(instance("web"), uses, Map.of("m1", notYet(": connecting"))))
+        .isEmpty();
+    assertThat(ConsumerVerdict.isUnreached(notYet("stays in use"))).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "by root, true",
+    "new disks, true",
+    "set by hand, true",
+    "returns after, true",
+    "works again, true",
+    "check failed, false"
+  })
+  void decidesByTheReasonWhetherAnOutageIsPlanned(String part, boolean isPlanned) {
+    assertThat(DownReasons.isPlanned(reason(part))).isEqualTo(isPlanned);
+  }
+
+  @Test
+  void readsTheStartOfADrainFromItsReason() {
+    Instant since = Instant.parse(reason("by root").split(" ", -1)[2].replaceFirst(":$", ""));
+    DownReasons reasons = reasons("m1", "by root");
+    assertThat(
+            ForgottenDrains.of(
+                snapshot.catalog(), reasons, since.plus(Duration.ofHours(23)).toEpochMilli()))
+        .isEmpty();
+    assertThat(
+            ForgottenDrains.of(
+                snapshot.catalog(), reasons, since.plus(Duration.ofHours(25)).toEpochMilli()))
+        .singleElement()
+        .satisfies(problem -> assertThat(problem.nodes()).containsExactly("m1"));
+  }
+
+  @Test
+  void advisesToUndrainOnlyWhatIsDrained() {
+    ClusterProblems.Evidence evidence =
+        new ClusterProblems.Evidence(reasons("m2", "shop/job"), KnownNodes.NONE, Map.of());
+    assertThat(ClusterProblems.of(snapshot, evidence, 0))
+        .extracting(Problem::remedy)
+        .anyMatch(remedy -> remedy.endsWith("undrain shop/job"))
+        .noneMatch(remedy -> remedy.endsWith("undrain shop/app"));
+  }
+
+  @Test
+  void recognisesANodeWhoseServicesAreAllDrained() {
+    Node node = snapshot.node("m1").orElseThrow();
+    assertThat(node.down()).isNotEmpty();
+    Catalog catalog =
+        snapshot
+            .catalog()
+            .with(List.of(node.with(service -> service.withReason(reason("by root")))));
+    assertThat(AbsentNodes.drained(catalog, Set.of("m1", "m2"))).containsExactly("m1");
+  }
+}

@@ -1,0 +1,350 @@
+package io.github.serfhandler.config;
+
+import static io.github.serfhandler.config.Updates.SECURITY;
+import static io.github.serfhandler.config.Updates.deletion;
+import static io.github.serfhandler.config.Updates.store;
+import static io.github.serfhandler.config.Updates.update;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.github.serfhandler.config.ConfigStore.Drift;
+import io.github.serfhandler.config.UpdateResult.Result;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A version that a node uses before it is published. */
+class StagingTest {
+  @TempDir Path folder;
+
+  private final List<String> notices = new ArrayList<>();
+  private ConfigStore store;
+  private Path file;
+
+  @BeforeEach
+  void open() {
+    store = store(folder, notices::add);
+    file = SECURITY.file(folder);
+  }
+
+  private static LentVersion lent(Update update) {
+    return new LentVersion(update.version(), 3, "0abc", "web1");
+  }
+
+  private void lend(Update update) throws InterruptedException {
+    store.lend(update, lent(update));
+  }
+
+  private void assertShows(Update update) throws InterruptedException {
+    assertThat(file).hasBinaryContent(update.fileBytes());
+    assertThat(store.state(SECURITY).shown()).contains(update.version());
+  }
+
+  @Test
+  void programsSeeItAndOtherNodesDoNot() throws Exception {
+    store.apply(update(1, "a"), "event");
+    lend(update(2, "b"));
+    assertShows(update(2, "b"));
+    assertThat(store.state(SECURITY).version()).contains(update(1, "a").version());
+    assertThat(store.state(SECURITY).drift()).contains(Drift.TRYING);
+    assertThat(store.content(SECURITY, update(2, "b").version())).isPresent();
+    assertThat(store.newest(SECURITY)).contains(update(1, "a").version());
+    assertThat(store.lent()).containsEntry(SECURITY, lent(update(2, "b")));
+    Replica replica = new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+    assertThat(replica.status("product1/security", Set.of("product1")))
+        .get()
+        .extracting(status -> status.key().orElseThrow().drift())
+        .isEqualTo("trying 2");
+    assertThat(notices).isEmpty();
+  }
+
+  /** Otherwise they would change once more when it is published. */
+  @Test
+  void renderedFilesHaveItsOrder() throws Exception {
+    store.apply(update(1, "a"), "event");
+    JsonObject content = JsonValue.parse("{\"b\":1,\"a\":2}").asObject();
+    lend(Update.of(SECURITY, 2, content));
+    PublishedConfig rendered =
+        new PublishedConfig(List.of(folder), new FileStore(Clock.systemUTC(), notice -> {}));
+    assertThat(rendered.read(SECURITY.product(), SECURITY.name()).orElseThrow().compact())
+        .isEqualTo(content.compact())
+        .startsWith("{\"b\"");
+  }
+
+  @Test
+  void itsPublicationChangesNothingHere() throws Exception {
+    store.apply(update(1, "a"), "event");
+    lend(update(2, "b"));
+    assertThat(store.apply(update(2, "b"), "event").result()).isEqualTo(Result.RENEWED);
+    assertShows(update(2, "b"));
+    assertThat(store.state(SECURITY).drift()).isEmpty();
+    assertThat(store.lent()).isEmpty();
+    assertThat(store.history(SECURITY)).hasSize(2);
+    assertThat(notices).isEmpty();
+  }
+
+  @Test
+  void anotherPublicationReplacesIt() throws Exception {
+    store.apply(update(1, "a"), "event");
+    lend(update(2, "b"));
+    assertThat(store.apply(update(2, "c"), "event").result()).isEqualTo(Result.APPLIED);
+    assertShows(update(2, "c"));
+    lend(update(3, "d"));
+    // The content of the record, but not of the file.
+    assertThat(store.apply(update(4, "c"), "event").result()).isEqualTo(Result.APPLIED);
+    assertShows(update(4, "c"));
+    assertThat(notices).isEmpty();
+    assertThatThrownBy(() -> lend(update(4, "e"))).hasMessageContaining("it has version 4 by now");
+  }
+
+  @Test
+  void isGivenBackOnce() throws Exception {
+    store.apply(update(1, "a"), "event");
+    lend(update(2, "b"));
+    assertThat(store.giveBack(SECURITY, "")).isTrue();
+    assertShows(update(1, "a"));
+    assertThat(store.state(SECURITY).drift()).isEmpty();
+    assertThat(store.giveBack(SECURITY, "")).isFalse();
+    assertThat(store.lent(SECURITY).orElseThrow().isReturned()).isTrue();
+    assertThat(store.lent(SECURITY).orElseThrow().version()).isEqualTo(update(2, "b").version());
+    assertThat(notices).isEmpty();
+  }
+
+  /** Who then types "config rollback" does not mean the version before the published one. */
+  @Test
+  void theNodeSaysForSomeMinutesThatItWasGivenBack() throws Exception {
+    store.apply(update(1, "a"), "event");
+    lend(update(2, "b"));
+    assertThat(takenBack(store)).isEmpty();
+    store.giveBack(SECURITY, "it failed");
+    assertThat(takenBack(store)).contains(2L);
+    Clock later = Clock.offset(Updates.CLOCK, Duration.ofMinutes(10));
+    FileStore files = new FileStore(later, notice -> {});
+    assertThat(takenBack(new ConfigStore(folder, files, later, 10, notices::add))).isEmpty();
+    store.apply(update(3, "c"), "event");
+    assertThat(takenBack(store)).isEmpty();
+  }
+
+  private static Optional<Long> takenBack(ConfigStore store) throws InterruptedException {
+    byte[] answer =
+        new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL)
+            .status("product1/security", Set.of("product1"))
+            .orElseThrow()
+            .payload();
+    return ConfigStatus.parse(answer).key().orElseThrow().takenBack();
+  }
+
+  @Test
+  void aNewOrDeletedKeyIsGoneAfterwards() throws Exception {
+    lend(update(1, "a"));
+    assertShows(update(1, "a"));
+    assertThat(store.newest(SECURITY)).isEmpty();
+    store.giveBack(SECURITY, "");
+    assertThat(file).doesNotExist();
+
+    store.apply(update(2, "a"), "event");
+    store.apply(deletion(3), "event");
+    lend(update(4, "b"));
+    assertShows(update(4, "b"));
+    store.giveBack(SECURITY, "");
+    assertThat(file).doesNotExist();
+    assertThat(store.state(SECURITY).drift()).isEmpty();
+    assertThat(store.apply(update(5, "b"), "event").result()).isEqualTo(Result.APPLIED);
+    assertThat(notices).isEmpty();
+  }
+
+  @Test
+  void aFirstVersionCanBePublishedAfterwards() throws Exception {
+    lend(update(1, "a"));
+    assertThat(store.apply(update(1, "a"), "event").result()).isEqualTo(Result.RENEWED);
+    assertThat(store.history(SECURITY)).hasSize(1);
+    assertThat(store.state(SECURITY).drift()).isEmpty();
+  }
+
+  @Test
+  void editsAreKept() throws Exception {
+    store.apply(update(1, "a"), "event");
+    lend(update(2, "b"));
+    Files.writeString(file, "{\"mine\": 1}");
+    assertThat(store.state(SECURITY).drift()).contains(Drift.BROKEN);
+    store.giveBack(SECURITY, "");
+    assertShows(update(1, "a"));
+    assertThat(folder.resolve(".serf-handler/config/product1/security.edited"))
+        .hasContent("{\"mine\": 1}");
+  }
+
+  @Test
+  void aFileOfAnotherProgramIsNotTouched() throws Exception {
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, "{\"mine\": 1}");
+    assertThatThrownBy(() -> lend(update(1, "a"))).hasMessageContaining("without turns");
+    assertThat(file).hasContent("{\"mine\": 1}");
+  }
+
+  @Test
+  void theTimeOfThePublisherSurvives() throws Exception {
+    store.apply(update(1, "a"), "event");
+    lend(update(2, "b"));
+    store.heardOfLent(SECURITY);
+    assertThat(store.lentHeardMillis(SECURITY)).isEqualTo(Updates.CLOCK.millis());
+  }
+
+  @Test
+  void programsFollowBothWaysAndNotItsPublication() throws Exception {
+    Replica replica = new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+    List<Long> changes = new ArrayList<>();
+    replica.addListener(
+        new Replica.Listener() {
+          @Override
+          public void changed(Key key, Version version) {
+            changes.add(version.number());
+          }
+
+          @Override
+          public void renewed(Key key, Version version) {}
+        });
+    replica.apply(update(1, "a"), "event");
+    replica.lend(update(2, "b"), lent(update(2, "b")));
+    replica.giveBack(SECURITY, "");
+    replica.lend(update(3, "b"), lent(update(3, "b")));
+    replica.apply(update(3, "b"), "event");
+    assertThat(changes).containsExactly(1L, 2L, 1L, 3L);
+  }
+
+  /** Cannot write files of keys while the disk is full. */
+  private static final class FullDisk extends ConfigFiles {
+    private boolean isFull;
+
+    FullDisk(Path confDir) {
+      super(confDir, Updates.files(), OptionalInt.empty());
+    }
+
+    @Override
+    void writeFile(Key key, byte[] bytes, String access) {
+      if (isFull) {
+        throw new StoreException("cannot write", file(key), new IOException("No space left"));
+      }
+      super.writeFile(key, bytes, access);
+    }
+  }
+
+  @Test
+  void aFullDiskLeavesNothingHalfDone() throws Exception {
+    FullDisk disk = new FullDisk(folder);
+    store = new ConfigStore(disk, Duration.ofSeconds(5), 1000, Updates.CLOCK, 10, notices::add);
+    Replica replica = new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
+    List<Long> changes = new ArrayList<>();
+    replica.addListener(
+        new Replica.Listener() {
+          @Override
+          public void changed(Key key, Version version) {
+            changes.add(version.number());
+          }
+        });
+    replica.apply(update(1, "a"), "event");
+    disk.isFull = true;
+    assertThatThrownBy(() -> replica.lend(update(2, "b"), lent(update(2, "b"))))
+        .isInstanceOf(StoreException.class);
+    disk.isFull = false;
+    assertThat(store.lent()).isEmpty();
+    assertShows(update(1, "a"));
+
+    replica.lend(update(2, "b"), lent(update(2, "b")));
+    disk.isFull = true;
+    assertThatThrownBy(() -> replica.giveBack(SECURITY, "")).isInstanceOf(StoreException.class);
+    assertThatThrownBy(() -> replica.giveBack(SECURITY, "")).isInstanceOf(StoreException.class);
+    disk.isFull = false;
+    replica.giveBack(SECURITY, "");
+    assertShows(update(1, "a"));
+    assertThat(changes).containsExactly(1L, 2L, 1L);
+  }
+
+  private static final class Crash extends Error {
+    private static final long serialVersionUID = 1;
+  }
+
+  /** Executes only a limited number of steps. */
+  private static final class Limited extends ConfigFiles {
+    private int left;
+
+    Limited(Path confDir, int steps) {
+      super(confDir, Updates.files(), OptionalInt.empty());
+      left = steps;
+    }
+
+    private void step() {
+      if (left-- == 0) {
+        throw new Crash();
+      }
+    }
+
+    @Override
+    void writeLent(Key key, StagingFile lent) {
+      step();
+      super.writeLent(key, lent);
+    }
+
+    @Override
+    void writeFile(Key key, byte[] bytes, String access) {
+      step();
+      super.writeFile(key, bytes, access);
+    }
+  }
+
+  private interface Work {
+    void in(ConfigStore store) throws InterruptedException;
+  }
+
+  /** Ends the process before each step; returns the state that the next one finds. */
+  private List<Optional<Version>> crash(boolean isLent, Work work)
+      throws IOException, InterruptedException {
+    List<Optional<Version>> shown = new ArrayList<>();
+    for (int steps = 0; steps < 2; steps++) {
+      Path directory = folder.resolve("crash" + isLent + steps);
+      ConfigStore before = store(directory);
+      before.apply(update(1, "a"), "event");
+      if (isLent) {
+        before.lend(update(2, "b"), lent(update(2, "b")));
+      }
+      Limited files = new Limited(directory, steps);
+      ConfigStore store =
+          new ConfigStore(files, Duration.ofSeconds(5), 1000, Updates.CLOCK, 10, notices::add);
+      try {
+        work.in(store);
+      } catch (Crash e) {
+        ConfigStore next = store(directory, notices::add);
+        assertThat(next.lent()).isNotNull(); // As the agent does at its start.
+        shown.add(next.state(SECURITY).shown());
+        Version version = shown.get(steps).orElseThrow();
+        assertThat(SECURITY.file(directory))
+            .hasBinaryContent(
+                (version.number() == 1 ? update(1, "a") : update(2, "b")).fileBytes());
+      }
+    }
+    return shown;
+  }
+
+  @Test
+  void theNextProcessCompletesWhatACrashInterrupted() throws Exception {
+    Optional<Version> old = Optional.of(update(1, "a").version());
+    Optional<Version> next = Optional.of(update(2, "b").version());
+    assertThat(crash(false, store -> store.lend(update(2, "b"), lent(update(2, "b")))))
+        .containsExactly(old, next);
+    assertThat(crash(true, store -> assertThat(store.giveBack(SECURITY, "")).isTrue()))
+        .containsExactly(next, old);
+  }
+}

@@ -1,0 +1,56 @@
+package io.github.serfhandler.config.antientropy;
+
+import static io.github.serfhandler.config.antientropy.Simulation.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Measures network traffic and delay for fleets of different sizes. */
+class FleetTest {
+  /** Maximum digests of a fleet in sync per Imax. */
+  private static final int SETTLED = 4;
+
+  /** Maximum messages for one lost update: repairs, and digests until the fleet is quiet again. */
+  private static final int REPAIRS = 16;
+
+  private static final int DIGESTS = 120;
+
+  @ParameterizedTest
+  @ValueSource(ints = {10, 500})
+  void costDoesNotDependOnTheSize(int nodes) {
+    SimulatedFleet fleet = SimulatedFleet.settled(nodes, 8, nodes);
+
+    assertThat(fleet.digestsPerImax(10)).isLessThanOrEqualTo(SETTLED);
+    assertThat(fleet.isSettled(1)).isTrue();
+
+    SimulatedFleet.Healed one = fleet.lose(1);
+    assertThat(one.repairs()).isBetween(1L, (long) REPAIRS);
+    assertThat(one.digests()).isLessThanOrEqualTo(DIGESTS);
+
+    // A change that 30 % of the nodes miss. The delay is relative to gossip, which takes more
+    // rounds with the logarithm of the fleet size.
+    SimulatedFleet.Healed many = fleet.lose(nodes * 3 / 10);
+    double delays = many.seconds() * SECOND / delay(nodes);
+    assertThat(delays).isLessThan(8 * (1 + Math.log(nodes)));
+    assertThat(many.repairs()).isBetween(1L, (long) REPAIRS);
+    assertThat(many.digests()).isLessThanOrEqualTo(DIGESTS);
+  }
+
+  /** As when each node follows its own checkout of the same repository. */
+  @ParameterizedTest
+  @ValueSource(ints = {2, 10, 500})
+  @Tag("slow")
+  void fewNodesBroadcastWhatAllFindInAStore(int nodes) {
+    SimulatedFleet fleet = SimulatedFleet.settled(nodes, 8, nodes);
+    for (int change = 2; change < 22; change++) {
+      assertThat(fleet.findEverywhere(change)).isBetween(1L, (long) REPAIRS);
+    }
+  }
+
+  private static long delay(int nodes) {
+    return ResponseDelays.of(AntiEntropySettings.DEFAULT, nodes, new Random(1)).delay();
+  }
+}

@@ -1,0 +1,56 @@
+package io.github.serfhandler.config.antientropy;
+
+import io.github.serfhandler.config.Version;
+import org.jspecify.annotations.Nullable;
+
+/** A broadcast in a {@link Simulation}: a digest or an update of a key. Immutable. */
+final class Message {
+  final byte @Nullable [] payload;
+  final @Nullable Digest digest;
+  final String product;
+  final String key;
+  final @Nullable Version revision;
+
+  private Message(
+      byte @Nullable [] payload,
+      @Nullable Digest digest,
+      String product,
+      String key,
+      @Nullable Version revision) {
+    this.payload = payload;
+    this.digest = digest;
+    this.product = product;
+    this.key = key;
+    this.revision = revision;
+  }
+
+  /** Parsed once for all receivers. */
+  static Message digest(byte[] payload) {
+    Digest digest = Digest.parse(payload);
+    return new Message(payload, digest, digest.product(), "", null);
+  }
+
+  /** Creates a message from any bytes, as a digest. */
+  static Message raw(byte[] payload) {
+    return new Message(payload, null, "", "", null);
+  }
+
+  static Message update(String product, String key, Version revision) {
+    return new Message(null, null, product, key, revision);
+  }
+
+  boolean isDigest() {
+    return payload != null;
+  }
+
+  void reach(SimNode node, long now) {
+    if (revision != null) {
+      node.convergence().updateReceived(product, key, revision, now);
+      node.take(product, key, revision, now);
+    } else if (payload != null && digest != null) {
+      node.convergence().digestReceived(payload, digest, now);
+    } else if (payload != null) {
+      node.convergence().digestReceived(payload, now);
+    }
+  }
+}

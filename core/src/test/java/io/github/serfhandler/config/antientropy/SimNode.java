@@ -1,0 +1,176 @@
+package io.github.serfhandler.config.antientropy;
+
+import io.github.serfhandler.config.Version;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/** A node of a {@link Simulation}: its disk, which survives restarts, and its convergence. */
+final class SimNode implements GossipNetwork {
+  final int number;
+  final boolean servesPulls;
+
+  /** The content of its disk: the revision of each key of each product. */
+  final Map<String, Map<String, Version>> disk = new HashMap<>(2);
+
+  /** The number of its network partition. */
+  int part;
+
+  /** Whether it rejects all versions above 1, as a validation rule would. */
+  boolean refuses;
+
+  /** Whether its directory is not writable. */
+  boolean storesNothing;
+
+  /** The maximum number of keys; beyond it, the oldest deletions are archived. */
+  int maxKeys = Integer.MAX_VALUE;
+
+  /** Its archived deletions by product and key, which survive restarts. */
+  private final Map<String, Version> archived = new HashMap<>(2);
+
+  boolean up = true;
+  long wakesAt = Long.MAX_VALUE;
+
+  private final ArrayDeque<Long> sentAt = new ArrayDeque<>(2);
+  private int busiestSecond;
+
+  private final Simulation simulation;
+  private AntiEntropy convergence;
+
+  SimNode(Simulation simulation, int number, boolean servesPulls) {
+    this.simulation = simulation;
+    this.number = number;
+    this.servesPulls = servesPulls;
+    this.convergence = fresh();
+  }
+
+  private AntiEntropy fresh() {
+    return new AntiEntropy(
+        simulation.settings, this, new SplittableRandom(simulation.random.nextLong()));
+  }
+
+  AntiEntropy convergence() {
+    return convergence;
+  }
+
+  /** Loses everything except its disk, and loads it. */
+  void start(Set<String> products, int fleet, long now) {
+    convergence = fresh();
+    convergence.fleet(fleet);
+    convergence.subscribe(products, now);
+    disk.forEach(
+        (product, keys) ->
+            keys.forEach((key, revision) -> convergence.stored(product, key, revision, now)));
+    up = true;
+  }
+
+  @Nullable Version held(String product, String key) {
+    Map<String, Version> keys = disk.get(product);
+    return keys == null ? null : keys.get(key);
+  }
+
+  /** Stores a revision if it is newer, as a node does with a received or fetched update. */
+  void take(String product, String key, Version revision, long now) {
+    Version held = held(product, key);
+    if (storesNothing || (refuses && revision.number() > 1)) {
+      return;
+    }
+    Version deletion = held == null ? archived.get(product + "/" + key) : null;
+    if (deletion != null && !revision.isNewerThan(deletion)) {
+      if (!revision.equals(deletion)) {
+        store(product, key, deletion, now);
+      }
+    } else if (held == null || revision.isNewerThan(held)) {
+      store(product, key, revision, now);
+    }
+  }
+
+  private void store(String product, String key, Version revision, long now) {
+    // In the order of time.
+    Map<String, Version> keys = disk.computeIfAbsent(product, any -> new LinkedHashMap<>(16));
+    keys.remove(key);
+    if (keys.size() >= maxKeys) {
+      archive(
+          product,
+          keys.entrySet().stream()
+              .filter(each -> each.getValue().deleted())
+              .limit(Math.max(1, maxKeys / 10))
+              .map(Map.Entry::getKey)
+              .toList());
+    }
+    keys.put(key, revision);
+    convergence.stored(product, key, revision, now);
+  }
+
+  @Override
+  public boolean archivesDeletions() {
+    return !archived.isEmpty();
+  }
+
+  @Override
+  public void archive(String product, List<String> keys) {
+    for (String key : keys) {
+      Version removed = disk.getOrDefault(product, Map.of()).remove(key);
+      if (removed != null) {
+        archived.put(product + "/" + key, removed);
+        // As in a real node, this is not reported while the algorithm runs.
+        simulation.at(simulation.now, () -> report(product, key));
+      }
+    }
+  }
+
+  private void report(String product, String key) {
+    if (up && held(product, key) == null) {
+      convergence.removed(product, key, simulation.now);
+      simulation.wake(this);
+    }
+  }
+
+  /** The maximum number of messages that it sent within one second. */
+  int busiestSecond() {
+    return busiestSecond;
+  }
+
+  private void sends() {
+    sentAt.add(simulation.now);
+    while (simulation.now - sentAt.element() >= Simulation.SECOND) {
+      long ignored = sentAt.remove();
+    }
+    busiestSecond = Math.max(busiestSecond, sentAt.size());
+  }
+
+  @Override
+  public void digest(byte[] payload) {
+    sends();
+    simulation.broadcast(this, Message.digest(payload));
+  }
+
+  @Override
+  public void repair(String product, String key) {
+    Version held = held(product, key);
+    if (held != null) {
+      sends();
+      simulation.broadcast(this, Message.update(product, key, held));
+    }
+  }
+
+  @Override
+  public boolean canPull(String node) {
+    return servesPulls && simulation.node(node).servesPulls;
+  }
+
+  @Override
+  public void pull(String product, String node) {
+    simulation.pull(this, product, simulation.node(node));
+  }
+
+  @Override
+  public String self() {
+    return servesPulls ? Simulation.name(number) : "";
+  }
+}

@@ -1,0 +1,130 @@
+package io.github.serfhandler.config.antientropy;
+
+import static io.github.serfhandler.config.antientropy.Revisions.revision;
+import static io.github.serfhandler.config.antientropy.Simulation.PRODUCT;
+import static io.github.serfhandler.config.antientropy.Simulation.SECOND;
+
+import io.github.serfhandler.config.Version;
+import java.util.HashSet;
+import java.util.Set;
+
+/** A fleet in sync, to measure the cost of repairs. */
+final class SimulatedFleet {
+  /** The cost of repairing one lost update. */
+  record Healed(double seconds, long repairs, long digests) {}
+
+  final Simulation simulation;
+  private int version = 1;
+
+  private SimulatedFleet(Simulation simulation) {
+    this.simulation = simulation;
+  }
+
+  /** Creates nodes with the same keys, and runs them for ten times Imax. */
+  static SimulatedFleet settled(int nodes, int keys, long seed) {
+    Simulation simulation = new Simulation(seed, Set.of(PRODUCT));
+    for (int i = 0; i < nodes; i++) {
+      SimNode node = simulation.add(false);
+      for (int k = 0; k < keys; k++) {
+        simulation.store(node, PRODUCT, "key" + k, REVISIONS[k]);
+      }
+    }
+    simulation.startAll();
+    simulation.runTo(600 * SECOND);
+    return new SimulatedFleet(simulation);
+  }
+
+  /** Returns the digests of the whole fleet per Imax. */
+  double digestsPerImax(int intervals) {
+    long before = simulation.messages();
+    simulation.runTo(simulation.now + intervals * imax());
+    return (double) (simulation.messages() - before) / intervals;
+  }
+
+  /** Publishes an update that some nodes miss, and waits until all have it. */
+  Healed lose(int missing) {
+    version++;
+    Version update = revision(version, "lost");
+    simulation.expect(PRODUCT, "key0", update);
+    Set<Integer> without = new HashSet<>();
+    while (without.size() < missing) {
+      without.add(1 + simulation.random.nextInt(simulation.nodes.size() - 1));
+    }
+    long start = simulation.now;
+    for (SimNode node : simulation.nodes) {
+      if (!without.contains(node.number)) {
+        long arrives = start + Gossip.delay(simulation.nodes.size(), simulation.random);
+        simulation.at(
+            arrives,
+            () -> {
+              Message.update(PRODUCT, "key0", update).reach(node, simulation.now);
+              simulation.wake(node);
+            });
+      }
+    }
+    long repairs = simulation.repairs;
+    long digests = simulation.digests;
+    boolean healed = simulation.runUntil(simulation::converged, SECOND / 10, start + 10 * imax());
+    double seconds = (double) (simulation.now - start) / SECOND;
+    // Include the messages until the fleet is as quiet as before.
+    simulation.runTo(start + 10 * imax());
+    if (!healed) {
+      throw new AssertionError("not repaired within ten times Imax");
+    }
+    return new Healed(seconds, simulation.repairs - repairs, simulation.digests - digests);
+  }
+
+  /** Has all nodes find the same change within 0.1 s; returns how many broadcast it. */
+  long findEverywhere(int number) {
+    Version found = revision(number, "found");
+    long repairs = simulation.repairs;
+    for (SimNode node : simulation.nodes) {
+      simulation.at(
+          simulation.now + simulation.random.nextLong(SECOND / 10),
+          () -> {
+            node.take(PRODUCT, "key0", found, simulation.now);
+            node.convergence().broadcast(PRODUCT, "key0", simulation.now);
+            simulation.wake(node);
+          });
+    }
+    simulation.runTo(simulation.now + 30 * SECOND);
+    return simulation.repairs - repairs;
+  }
+
+  /** Publishes an update that all nodes receive; a node may reject it. Then time passes. */
+  void publish(int intervals) {
+    version++;
+    Version update = revision(version, "refused");
+    simulation.expect(PRODUCT, "key0", update);
+    for (SimNode node : simulation.nodes) {
+      Message.update(PRODUCT, "key0", update).reach(node, simulation.now);
+      simulation.wake(node);
+    }
+    simulation.runTo(simulation.now + intervals * imax());
+  }
+
+  /** Waits until all nodes have the same revisions. */
+  boolean agrees(int intervals) {
+    return simulation.runUntil(
+        simulation::converged, SECOND / 10, simulation.now + intervals * imax());
+  }
+
+  /** Whether the last digests that a node received were equal to its own. */
+  boolean isSettled(int node) {
+    return !simulation.nodes.get(node).convergence().outOfSync().containsValue(true);
+  }
+
+  private long imax() {
+    return simulation.settings.imax().toNanos();
+  }
+
+  static final Version[] REVISIONS = revisions(2000);
+
+  private static Version[] revisions(int number) {
+    Version[] all = new Version[number];
+    for (int i = 0; i < number; i++) {
+      all[i] = revision(1, "content" + i);
+    }
+    return all;
+  }
+}

@@ -1,0 +1,211 @@
+package io.github.serfhandler.config.antientropy;
+
+import io.github.serfhandler.config.Version;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Simulates a fleet in virtual time on one thread. The same seed gives the same run. */
+final class Simulation {
+  static final long SECOND = 1_000_000_000L;
+  static final String PRODUCT = "product1";
+
+  private static final long TO_ITSELF = 400_000;
+
+  /** An event at a node, or at the whole fleet if the node is null. */
+  private record SimulatedEvent(
+      long at, long order, @Nullable SimNode node, @Nullable Runnable what)
+      implements Comparable<SimulatedEvent> {
+    @Override
+    public int compareTo(SimulatedEvent other) {
+      return at != other.at ? Long.compare(at, other.at) : Long.compare(order, other.order);
+    }
+  }
+
+  final AntiEntropySettings settings;
+  final SplittableRandom random;
+  final List<SimNode> nodes = new ArrayList<>();
+  final Set<String> products;
+
+  /** The newest revisions, published or present at the start. */
+  final Map<String, Map<String, Version>> newest = new HashMap<>();
+
+  Gossip gossip = Gossip.PERFECT;
+  long now;
+  long digests;
+  long repairs;
+  long pulls;
+
+  /** Whether every pull fails. */
+  boolean pullsFail;
+
+  private final PriorityQueue<SimulatedEvent> events = new PriorityQueue<>();
+  private long order;
+
+  Simulation(long seed, Set<String> products) {
+    this(seed, products, AntiEntropySettings.DEFAULT);
+  }
+
+  Simulation(long seed, Set<String> products, AntiEntropySettings settings) {
+    this.random = new SplittableRandom(seed);
+    this.products = products;
+    this.settings = settings;
+  }
+
+  static String name(int number) {
+    return "node" + number;
+  }
+
+  SimNode node(String name) {
+    return nodes.get(Integer.parseInt(name.substring("node".length())));
+  }
+
+  /** Adds a node, which joins the network at {@link #start}. */
+  SimNode add(boolean servesPulls) {
+    SimNode node = new SimNode(this, nodes.size(), servesPulls);
+    nodes.add(node);
+    return node;
+  }
+
+  /** Writes a revision to a node's disk before its start. */
+  void store(SimNode node, String product, String key, Version revision) {
+    node.disk.computeIfAbsent(product, any -> new HashMap<>(16)).put(key, revision);
+    expect(product, key, revision);
+  }
+
+  void expect(String product, String key, Version revision) {
+    newest
+        .computeIfAbsent(product, any -> new HashMap<>())
+        .merge(key, revision, (a, b) -> a.isNewerThan(b) ? a : b);
+  }
+
+  /** Starts one node or all nodes. */
+  void start(SimNode node) {
+    node.start(products, nodes.size(), now);
+    wake(node);
+  }
+
+  void startAll() {
+    for (SimNode node : nodes) {
+      start(node);
+    }
+  }
+
+  void at(long time, Runnable what) {
+    events.add(new SimulatedEvent(time, order++, null, what));
+  }
+
+  /** Publishes a revision: the sender and each receiver store it. */
+  void publish(SimNode node, String product, String key, Version revision) {
+    expect(product, key, revision);
+    broadcast(node, Message.update(product, key, revision));
+  }
+
+  void broadcast(SimNode sender, Message message) {
+    if (message.isDigest()) {
+      digests++;
+    } else {
+      repairs++;
+    }
+    deliver(sender, message, now + TO_ITSELF);
+    for (SimNode node : nodes) {
+      if (node != sender && node.part == sender.part) {
+        for (int i = gossip.arrivals(random); i > 0; i--) {
+          deliver(node, message, now + Gossip.delay(nodes.size(), random));
+        }
+      }
+    }
+  }
+
+  private void deliver(SimNode node, Message message, long at) {
+    events.add(
+        new SimulatedEvent(
+            at,
+            order++,
+            node,
+            () -> {
+              if (node.up) {
+                message.reach(node, now);
+              }
+            }));
+  }
+
+  void pull(SimNode node, String product, SimNode from) {
+    pulls++;
+    at(
+        now + SECOND / 5,
+        () -> {
+          if (node.up && from.up && node.part == from.part && !pullsFail) {
+            Map.copyOf(from.disk.getOrDefault(product, Map.of()))
+                .forEach((key, revision) -> node.take(product, key, revision, now));
+            wake(node);
+          }
+        });
+  }
+
+  /** Runs the node at its next deadline. */
+  void wake(SimNode node) {
+    if (!node.up) {
+      return;
+    }
+    long next = Math.max(now, node.convergence().nextDeadline());
+    if (next < node.wakesAt) {
+      node.wakesAt = next;
+      events.add(new SimulatedEvent(next, order++, node, null));
+    }
+  }
+
+  /** Advances the time to this point. */
+  void runTo(long end) {
+    while (!events.isEmpty() && events.element().at() <= end) {
+      SimulatedEvent one = events.remove();
+      now = one.at();
+      SimNode node = one.node();
+      if (one.what() != null) {
+        one.what().run();
+      } else if (node != null && node.wakesAt == now) {
+        node.wakesAt = Long.MAX_VALUE;
+        if (node.up && node.convergence().nextDeadline() <= now) {
+          node.convergence().run(now);
+        }
+      }
+      if (node != null) {
+        wake(node);
+      }
+    }
+    now = end;
+  }
+
+  /** Advances the time until the condition is true or the end is reached; returns the condition. */
+  boolean runUntil(BooleanSupplier so, long step, long end) {
+    while (now < end && !so.getAsBoolean()) {
+      runTo(Math.min(end, now + step));
+    }
+    return so.getAsBoolean();
+  }
+
+  /** Whether all nodes have the newest revisions. */
+  boolean converged() {
+    return outOfDate() == 0;
+  }
+
+  /** Returns the number of nodes with missing revisions. */
+  int outOfDate() {
+    int outOfDate = 0;
+    for (SimNode node : nodes) {
+      outOfDate += node.disk.equals(newest) ? 0 : 1;
+    }
+    return outOfDate;
+  }
+
+  /** Returns the messages so far. */
+  long messages() {
+    return digests + repairs;
+  }
+}

@@ -1,0 +1,154 @@
+package io.github.serfhandler.config.publish;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.ReplicaTest;
+import io.github.serfhandler.config.Trust;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.UpdateValidator;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LocalPublisherTest {
+  private static final Key DB = new Key("shop", "db");
+
+  @TempDir private Path folder;
+  private final List<Key> sent = new ArrayList<>();
+  private Replica replica;
+  private LocalPublisher publisher;
+
+  @BeforeEach
+  void create() {
+    replica = replica(Trust.EVERYONE);
+    publisher = publisher(replica, UnaryOperator.identity());
+  }
+
+  private Replica replica(Trust trust) {
+    FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
+    UpdateValidator validator =
+        update ->
+            update.content().filter(content -> content.member("bad").isPresent()).isPresent()
+                ? Optional.of("bad is not allowed")
+                : Optional.empty();
+    Replica created =
+        new Replica(
+            new ConfigStore(folder, files, Clock.systemUTC(), 3, notice -> {}), trust, validator);
+    created.keep("shop");
+    return created;
+  }
+
+  private LocalPublisher publisher(Replica to, UnaryOperator<Update> signer) {
+    return new LocalPublisher(
+        to,
+        new Broadcaster() {
+          @Override
+          public void requireSendable(Update update) {
+            if (update.content().orElse(JsonObject.EMPTY).member("long").isPresent()) {
+              throw new TooLongException("too long");
+            }
+          }
+
+          @Override
+          public void send(Key key) {
+            sent.add(key);
+          }
+        },
+        signer);
+  }
+
+  private boolean publish(String json) throws InterruptedException {
+    return publisher.publish(DB, Optional.of(object(json)), newest -> true, "api");
+  }
+
+  private static JsonObject object(String json) {
+    return JsonValue.parse(json).asObject();
+  }
+
+  private Version newest() throws InterruptedException {
+    return replica.store().newest(DB).orElseThrow();
+  }
+
+  @Test
+  void refusesWhatHasToGoInTurns() throws Exception {
+    publish("{\"a\": 1}");
+    FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
+    Replica strict =
+        new Replica(
+            new ConfigStore(folder, files, Clock.systemUTC(), 3, notice -> {}),
+            Trust.EVERYONE,
+            ReplicaTest.ROLLING);
+    strict.keep("shop");
+    publisher = publisher(strict, UnaryOperator.identity());
+    assertThat(publish("{\"a\": 1}")).isTrue(); // It changes nothing.
+    assertThatThrownBy(() -> publish("{\"a\": 2}"))
+        .hasMessageEndingWith("run: serf-handler config publish shop db FILE --rolling");
+    assertThatThrownBy(() -> publisher.publish(DB, Optional.empty(), newest -> true, "api"))
+        .hasMessageEndingWith("run: serf-handler config delete shop db --all-at-once");
+    assertThat(newest().number()).isEqualTo(1);
+  }
+
+  @Test
+  void storesAndSendsTheNextVersion() throws Exception {
+    assertThat(publish("{\"a\": 1}")).isTrue();
+    assertThat(publish("{\"a\": 2}")).isTrue();
+    assertThat(newest()).isEqualTo(Version.of(2, object("{\"a\": 2}")));
+    assertThat(publish("{\"a\": 2}")).isTrue();
+    assertThat(sent).hasSize(2); // The last one changed nothing.
+    assertThat(publisher.publish(DB, Optional.empty(), newest -> true, "api")).isTrue();
+    assertThat(publisher.publish(DB, Optional.empty(), newest -> true, "api")).isTrue();
+    assertThat(newest()).isEqualTo(Version.ofDeletion(3));
+    assertThat(sent).hasSize(3);
+    assertThat(publish("{\"a\": 2}")).isTrue();
+    assertThat(newest().number()).isEqualTo(4);
+  }
+
+  @Test
+  void publishesOnlyIfTheConditionIsMet() throws Exception {
+    Optional<JsonObject> content = Optional.of(object("{}"));
+    assertThat(publisher.publish(DB, content, Optional::isPresent, "api")).isFalse();
+    assertThat(publisher.publish(DB, content, Optional::isEmpty, "api")).isTrue();
+    assertThat(publisher.publish(DB, content, Optional::isEmpty, "api")).isFalse();
+    assertThat(sent).hasSize(1);
+  }
+
+  @Test
+  void storesNothingThatTheNodesWouldReject() throws Exception {
+    assertThatThrownBy(() -> publish("{\"bad\": 1}")).hasMessage("bad is not allowed");
+    assertThatThrownBy(() -> publish("{\"long\": 1}")).isInstanceOf(TooLongException.class);
+    Key other = new Key("blog", "db");
+    assertThatThrownBy(() -> publisher.publish(other, Optional.empty(), newest -> true, "api"))
+        .hasMessageContaining("a node of blog");
+    assertThat(replica.store().newest(DB)).isEmpty();
+    assertThat(sent).isEmpty();
+  }
+
+  @Test
+  void signsWhereTheNodesDemandIt() throws Exception {
+    SigningKey.Pair pair = SigningKey.generate("ops");
+    SigningKey key = SigningKey.parse(pair.text()).withoutFleet();
+    assertThat(publish("{\"a\": 1}")).isTrue();
+    replica = replica(Trust.of(List.of(pair.publicKey())));
+    publisher = publisher(replica, UnaryOperator.identity());
+    assertThatThrownBy(() -> publish("{\"a\": 2}")).isInstanceOf(RejectedException.class);
+    publisher = publisher(replica, key::sign);
+    // The same content, as the nodes do not accept the unsigned one any more.
+    assertThat(publish("{\"a\": 1}")).isTrue();
+    assertThat(replica.newest(DB).orElseThrow().signature()).isPresent();
+  }
+}

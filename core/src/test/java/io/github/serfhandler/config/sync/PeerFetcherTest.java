@@ -1,0 +1,213 @@
+package io.github.serfhandler.config.sync;
+
+import static io.github.serfhandler.config.sync.PeerNode.update;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.github.serfhandler.config.Announcement;
+import io.github.serfhandler.config.Authorship;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.UpdateValidator;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests nodes that fetch from each other, with real directories and connections. */
+class PeerFetcherTest {
+  @TempDir Path temp;
+
+  private PeerNode node(String name, UpdateValidator validator) {
+    return new PeerNode(temp.resolve(name), validator);
+  }
+
+  private static Announcement announcement(Update update) {
+    long size = update.content().orElseThrow().canonical().length;
+    return new Announcement(
+        update.key(), update.version(), size, Optional.empty(), "node0", Authorship.UNKNOWN);
+  }
+
+  @Test
+  @Tag("slow")
+  void pullsAllNewerVersions() throws Exception {
+    PeerNode a = node("a", UpdateValidator.ACCEPT_ALL);
+    PeerNode b = node("b", UpdateValidator.ACCEPT_ALL);
+    Update[] many = new Update[400];
+    for (int i = 0; i < many.length; i++) {
+      many[i] = update("key" + i, 1, 10);
+    }
+    a.store(many);
+    a.store(update("large", 1, 300_000), update("longest", 1, 1_000_000), update("gone", 1, 1));
+    a.store(
+        Update.ofDeletion(new Key("shop", "gone"), 2), update("key0", 2, 1), update("key1", 5, 1));
+    b.store(update("gone", 1, 1), update("key1", 6, 1));
+    try (PeerServer server = a.serve();
+        PeerFetcher fetcher = b.fetcher(server)) {
+      fetcher.pull("shop", "node0");
+      await().until(() -> !b.log.lines().isEmpty());
+      assertThat(b.log.lines())
+          .containsExactly("INFO shop compared with node0: 403 keys, 402 fetched");
+      assertThat(b.versions())
+          .hasSize(many.length + 3)
+          .contains("key0 version 2", "key1 version 6", "gone version 2 (deleted)");
+    }
+  }
+
+  @Test
+  void pullsTheOrderOfTheMembers() throws Exception {
+    Key key = new Key("shop", "routes");
+    JsonObject written = JsonValue.parse("{\"/login\":1,\"/*\":2}").asObject();
+    PeerNode a = node("a", UpdateValidator.ACCEPT_ALL);
+    PeerNode b = node("b", UpdateValidator.ACCEPT_ALL);
+    a.store(Update.of(key, 1, written));
+    b.store(Update.of(key, 1, written.sorted())); // As from a node of an earlier version.
+    try (PeerServer server = a.serve();
+        PeerFetcher fetcher = b.fetcher(server)) {
+      fetcher.pull("shop", "node0");
+      await().until(() -> !b.log.lines().isEmpty());
+      assertThat(b.log.lines()).containsExactly("INFO shop compared with node0: 1 keys, 1 fetched");
+      assertThat(b.replica.newest(key).orElseThrow().content().orElseThrow().compact())
+          .isEqualTo("{\"/login\":1,\"/*\":2}");
+    }
+  }
+
+  @Test
+  void asksAnotherNodeIfAnAnnouncedVersionIsNotReceived() throws Exception {
+    Update large = update("db", 3, 300_000);
+    AtomicInteger attempts = new AtomicInteger();
+    PeerNode a = node("a", UpdateValidator.ACCEPT_ALL);
+    PeerNode b =
+        node(
+            "b",
+            update -> {
+              if (attempts.incrementAndGet() == 1) {
+                throw new StoreException(
+                    "cannot write", Path.of("db.json"), new IOException("no space left"));
+              }
+              return Optional.empty();
+            });
+    a.store(large);
+    try (PeerServer server = a.serve();
+        PeerServer empty = node("c", UpdateValidator.ACCEPT_ALL).serve();
+        PeerFetcher fetcher = b.fetcher(server, empty, server)) {
+      fetcher.fetch(announcement(large));
+      await().until(() -> b.versions().equals(List.of("db version 3")));
+      assertThat(attempts).hasValue(2);
+      assertThat(b.log.visibleLines()).singleElement().asString().contains("no space left");
+    }
+  }
+
+  @Test
+  void fetchesWhatIsOfferedBeforeItIsPublished() throws Exception {
+    Update next = update("db", 2, 900_000);
+    PeerNode a = node("a", UpdateValidator.ACCEPT_ALL);
+    PeerNode b = node("b", UpdateValidator.ACCEPT_ALL);
+    a.store(update("db", 1, 1));
+    a.replica.store().offer(next);
+    BlockingQueue<String> problems = new LinkedBlockingQueue<>();
+    try (PeerServer server = a.serve();
+        PeerFetcher fetcher = b.fetcher(server)) {
+      fetcher.fetchOffered(next.key(), next.version(), "node0", problems::add);
+      await()
+          .until(
+              () -> b.replica.store().content(next.key(), next.version()), next.content()::equals);
+      assertThat(a.versions()).containsExactly("db version 1");
+      assertThat(b.versions()).isEmpty();
+
+      Version other = update("db", 2, 1).version();
+      fetcher.fetchOffered(next.key(), other, "node0", problems::add);
+      assertThat(problems.poll(60, TimeUnit.SECONDS))
+          .contains("it does not offer shop/db version 2 any more");
+      fetcher.fetchOffered(next.key(), other, "node7", problems::add);
+      assertThat(problems.poll(60, TimeUnit.SECONDS))
+          .isEqualTo("node7 has no peer port that this node can reach");
+      a.replica.store().withdraw(next.key());
+      assertThat(a.replica.store().content(next.key(), next.version())).isEmpty();
+    }
+  }
+
+  @Test
+  void fetchesARejectedVersionOnce() throws Exception {
+    AtomicInteger attempts = new AtomicInteger();
+    PeerNode a = node("a", UpdateValidator.ACCEPT_ALL);
+    PeerNode b =
+        node(
+            "b",
+            update -> {
+              attempts.incrementAndGet();
+              return Optional.of("/port: type");
+            });
+    a.store(update("db", 3, 1));
+    try (PeerServer server = a.serve();
+        PeerFetcher fetcher = b.fetcher(server)) {
+      for (int i = 1; i <= 3; i++) {
+        int pulls = i;
+        fetcher.pull("shop", "node0");
+        await()
+            .until(() -> b.log.lines().stream().filter(l -> l.contains("comp")).count() == pulls);
+      }
+      fetcher.fetch(announcement(update("db", 3, 1)));
+      assertThat(attempts).hasValue(1);
+      assertThat(b.log.visibleLines()).hasSize(2).first().asString().contains("/port: type");
+    }
+  }
+
+  @Test
+  void fetchesFromAnotherProcessOfTheSameNode() {
+    PeerNode a = node("a", UpdateValidator.ACCEPT_ALL);
+    try (PeerServer server = a.serve();
+        PeerFetcher fetcher = a.fetcher()) {
+      int port = server.address().getPort();
+      fetcher.members(List.of(PeerNode.member("self", "" + port)), "self", "" + port);
+      assertThat(fetcher.canPull("self")).isFalse();
+      fetcher.members(List.of(PeerNode.member("self", "" + port)), "self", "1");
+      assertThat(fetcher.canPull("self")).isTrue();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "0",
+        "65536",
+        "-1",
+        "x",
+        "80 ",
+        "\u0661",
+        "99999999999",
+        "localhost:80",
+        "10.1.2:80",
+        "127.0.0.2:80",
+        "10.1.2.3:80",
+        "[2001:db8::1]:80",
+        "[fe80::1]:80",
+        "0.0.0.0:80"
+      })
+  void doesNotConnectToAnotherMachine(String tag) {
+    assertThat(PeerFetcher.address(PeerNode.member("a", tag))).isNull();
+  }
+
+  @Test
+  void acceptsThePlaceAsNodesOfTheFirstFormatWriteIt() {
+    for (String tag : new String[] {"7947", "127.0.0.1:7947"}) {
+      assertThat(PeerFetcher.address(PeerNode.member("a", tag)))
+          .isEqualTo(new InetSocketAddress("127.0.0.1", 7947));
+    }
+  }
+}

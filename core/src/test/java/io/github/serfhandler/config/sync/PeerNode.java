@@ -1,0 +1,88 @@
+package io.github.serfhandler.config.sync;
+
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.config.ConfigIndex;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Trust;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.UpdateValidator;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.testing.RecordingLog;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Configuration of the product shop in a directory, with a peer server and client. */
+final class PeerNode {
+  static final PeerSecret SECRET = PeerSecret.of("correct horse battery");
+
+  final Replica replica;
+  final ConfigIndex index;
+  final RecordingLog log = new RecordingLog();
+
+  PeerNode(Path directory, UpdateValidator validator) {
+    Clock clock = Clock.systemUTC();
+    FileStore files = new FileStore(clock, notice -> {});
+    ConfigStore store = new ConfigStore(directory, files, clock, 1, notice -> {});
+    replica = new Replica(store, Trust.EVERYONE, validator);
+    index = new ConfigIndex(store, clock);
+  }
+
+  static Update update(String key, long version, int length) {
+    JsonObject content = JsonObject.builder().put("text", "x".repeat(length)).build();
+    return Update.of(new Key("shop", key), version, content);
+  }
+
+  void store(Update... updates) throws InterruptedException {
+    var unused = replica.applyAll(List.of(updates), "test");
+    refresh();
+  }
+
+  void refresh() throws InterruptedException {
+    ConfigIndex.Refreshed unused = index.refresh(Set.of("shop"));
+  }
+
+  /** Returns the keys and versions. */
+  List<String> versions() throws InterruptedException {
+    refresh();
+    List<String> versions = new ArrayList<>();
+    index.keys("shop").forEach((key, entry) -> versions.add(key + " " + entry.version().get()));
+    return versions;
+  }
+
+  PeerServer serve() {
+    InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    PeerServer server = new PeerServer(any, SECRET, replica, index, log);
+    replica.share(Set.of("shop"));
+    return server;
+  }
+
+  PeerFetcher fetcher(PeerServer... servers) {
+    PeerFetcher fetcher =
+        new PeerFetcher(replica, index, new PeerClient(SECRET), (product, problem) -> {}, log);
+    List<Member> members = new ArrayList<>();
+    for (PeerServer server : servers) {
+      members.add(member("node" + members.size(), "" + server.address().getPort()));
+    }
+    fetcher.members(members, "self", "");
+    return fetcher;
+  }
+
+  static Member member(String name, String port) {
+    return new Member(
+        name,
+        InetAddress.getLoopbackAddress(),
+        7946,
+        Map.of("config_peer", port, "products", "shop"),
+        MemberStatus.ALIVE);
+  }
+}

@@ -1,0 +1,469 @@
+package io.github.serfhandler.discovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.catalog.Fixtures;
+import io.github.serfhandler.catalog.GuardSettings;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.discovery.MembershipPoller.FollowSettings;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.render.JsonRenderer;
+import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.render.Renderer;
+import io.github.serfhandler.testkit.ManualClock;
+import io.github.serfhandler.util.Utf8Buffer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MembershipPollerTest {
+  private static final Duration PROBE = Duration.ofMillis(50);
+  private static final Duration MIN = Duration.ofMillis(250);
+  private static final Duration MAX = Duration.ofSeconds(10);
+  private static final Duration RETRY_MAX = Duration.ofSeconds(5);
+
+  private static final Member SELF =
+      Fixtures.member("node1", MemberStatus.ALIVE, "products=p", "svc=p/web:80");
+
+  @TempDir Path folder;
+
+  private final ManualClock clock = ManualClock.create();
+  private final Instant start = clock.instant();
+  private final ScriptedAgent agent = new ScriptedAgent(clock);
+  private final RecordedEvents events = new RecordedEvents();
+  private MembershipPoller follower;
+
+  /** Records the events of a follower in order. */
+  private static final class RecordedEvents implements SnapshotListener {
+    final List<String> lines = new ArrayList<>();
+    final List<PassResult> passes = new ArrayList<>();
+
+    @Override
+    public void reached() {
+      lines.add("reached");
+    }
+
+    @Override
+    public void lost(SerfException reason, boolean wasReachable) {
+      lines.add((wasReachable ? "lost: " : "still away: ") + reason.getMessage());
+    }
+
+    @Override
+    public void passed(PassResult result) {
+      passes.add(result);
+    }
+  }
+
+  @BeforeEach
+  void startAtOneNode() {
+    agent.changed(SELF);
+    follower = follower(new JsonRenderer());
+  }
+
+  private long nanoTime() {
+    return Duration.between(start, clock.instant()).toNanos();
+  }
+
+  private MembershipPoller follower(Renderer... renderers) {
+    return follower(PROBE, renderers);
+  }
+
+  private MembershipPoller follower(Duration probe, Renderer... renderers) {
+    Discovery discovery =
+        new Discovery(
+            folder,
+            new ProductSelection(Optional.empty(), List.of()),
+            FileSpec.plain(folder, renderers),
+            GuardSettings.DEFAULT,
+            new FileStore(clock, events.lines::add),
+            clock,
+            this::nanoTime,
+            events.lines::add);
+    return new MembershipPoller(
+        agent::stats,
+        agent::members,
+        discovery,
+        new FollowSettings(probe, MIN, MAX, RETRY_MAX),
+        this::nanoTime,
+        List.of(events));
+  }
+
+  private Path json() {
+    return folder.resolve("services.json");
+  }
+
+  private String text() throws IOException {
+    return Files.readString(json());
+  }
+
+  private static Member web(String name, MemberStatus status, int port) {
+    return Fixtures.member(name, status, "svc=p/web:" + port);
+  }
+
+  /** Steps until the next full read and returns the time it took. */
+  private Duration untilNextReading() {
+    Instant from = clock.instant();
+    int before = agent.readings;
+    while (agent.readings == before) {
+      clock.advance(PROBE);
+      assertThat(follower.step()).isEqualTo(PROBE);
+      assertThat(Duration.between(from, clock.instant())).isLessThan(Duration.ofHours(1));
+    }
+    return Duration.between(from, clock.instant());
+  }
+
+  @Test
+  void readsTheMembersAtTheFirstStep() throws IOException {
+    assertThat(follower.step()).isEqualTo(PROBE);
+    assertThat(agent.readings).isEqualTo(1);
+    assertThat(text()).contains("\"node1\"");
+    assertThat(events.lines).containsExactly("reached");
+    assertThat(events.passes).hasSize(1);
+  }
+
+  @Test
+  void doesNotReadTheMembersWhileTheStatsAreTheSame() {
+    follower.step();
+    for (int i = 0; i < 4; i++) {
+      clock.advance(PROBE);
+      assertThat(follower.step()).isEqualTo(PROBE);
+    }
+    assertThat(agent.readings).isEqualTo(1);
+    assertThat(events.passes).hasSize(1);
+  }
+
+  /** As for new weights, which are in no tag. */
+  @Test
+  void updatesTheFilesWithoutAChangeOfTheMembersWhenToldSo() {
+    follower.step();
+    follower.refresh();
+    clock.advance(PROBE);
+    follower.step();
+    assertThat(agent.readings).isEqualTo(1);
+    assertThat(events.passes).hasSize(2);
+  }
+
+  @Test
+  void readsTheMembersAtOnceWhenTheStatsDiffer() throws IOException {
+    agent.cost(Duration.ofSeconds(1));
+    follower.step();
+    agent.changed(SELF, web("node2", MemberStatus.ALIVE, 81));
+    clock.advance(PROBE);
+    follower.step();
+    assertThat(agent.readings).isEqualTo(2);
+    assertThat(text()).contains("\"node2\"");
+  }
+
+  @Test
+  @Tag("slow")
+  void worksAQuarterOfTheTimeDuringManyChanges() throws IOException {
+    follower.step();
+    agent.cost(Duration.ofMillis(60));
+    Instant from = clock.instant();
+    int changes = 0;
+    while (Duration.between(from, clock.instant()).toSeconds() < 60) {
+      agent.changed(SELF, web("node2", MemberStatus.ALIVE, ++changes));
+      clock.advance(follower.step());
+    }
+    // Each takes 60 ms, and the first ones do not wait.
+    assertThat(agent.readings).isBetween(250, 260);
+  }
+
+  @Test
+  void doesNotPauseBetweenTheFirstChanges() throws IOException {
+    follower.step();
+    agent.cost(Duration.ofMillis(60));
+    for (int port = 1; port <= 4; port++) {
+      agent.changed(SELF, web("node2", MemberStatus.ALIVE, port));
+      follower.step();
+      assertThat(text()).contains("\"port\": " + port);
+    }
+  }
+
+  @Test
+  void pausesAtMostTwoSeconds() {
+    follower.step();
+    agent.cost(Duration.ofMinutes(1));
+    for (int port = 81; port <= 82; port++) {
+      agent.changed(SELF, web("node2", MemberStatus.ALIVE, port));
+      follower.step();
+    }
+    assertThat(follower.step()).isEqualTo(Duration.ofSeconds(2));
+  }
+
+  @Test
+  void doesNotPauseAfterManyChangesHaveEnded() {
+    follower.step();
+    agent.cost(Duration.ofMillis(60));
+    for (int port = 1; port <= 3; port++) {
+      agent.changed(SELF, web("node2", MemberStatus.ALIVE, port));
+      clock.advance(Duration.ofSeconds(1));
+      follower.step();
+      assertThat(agent.readings).isEqualTo(1 + port);
+    }
+  }
+
+  @Test
+  void isQuietFiveSecondsAfterTheLastChange() {
+    follower.step();
+    clock.advance(Duration.ofSeconds(4));
+    follower.step();
+    assertThat(follower.isQuiet()).isFalse();
+    clock.advance(Duration.ofSeconds(1));
+    assertThat(follower.isQuiet()).isTrue();
+    follower.refresh();
+    follower.step();
+    assertThat(follower.isQuiet()).isFalse();
+  }
+
+  @Test
+  void pollsMoreOftenForSomeSecondsAfterAChange() {
+    Duration slow = Duration.ofMillis(250);
+    Duration fast = Duration.ofMillis(75);
+    follower = follower(slow, new JsonRenderer());
+    follower.step();
+    assertThat(follower.step()).isEqualTo(fast);
+    clock.advance(Duration.ofSeconds(5));
+    assertThat(follower.step()).isEqualTo(slow);
+    agent.changed(SELF, web("node2", MemberStatus.ALIVE, 81));
+    follower.step();
+    clock.advance(Duration.ofMillis(4999));
+    assertThat(follower.step()).isEqualTo(fast);
+    clock.advance(Duration.ofMillis(1));
+    assertThat(follower.step()).isEqualTo(slow);
+  }
+
+  @Test
+  void readsTheMembersAtOnceAfterAHint() throws IOException {
+    follower.step();
+    agent.changedQuietly(SELF, web("node2", MemberStatus.ALIVE, 81));
+    follower.step();
+    assertThat(text()).doesNotContain("\"node2\"");
+    follower.hint();
+    follower.step();
+    assertThat(text()).contains("\"node2\"");
+  }
+
+  @Test
+  void findsAChangeWithoutStatsWithinTheMinimumInterval() throws IOException {
+    follower.step();
+    agent.changedQuietly(SELF, web("node2", MemberStatus.ALIVE, 81));
+    assertThat(untilNextReading()).isEqualTo(MIN);
+    assertThat(text()).contains("\"node2\"");
+  }
+
+  @Test
+  void readsLessOftenIfAReadTakesLonger() {
+    follower.step();
+    paysEachTime(Duration.ofMillis(5));
+    // 400 times 5 ms, plus the read itself.
+    assertThat(untilNextReading()).isEqualTo(Duration.ofMillis(2005));
+  }
+
+  /** Reads without changes, enough for an estimate of the cost. */
+  private void paysEachTime(Duration cost) {
+    agent.cost(cost);
+    for (int i = 0; i < 16; i++) {
+      untilNextReading();
+    }
+  }
+
+  @Test
+  void readsAfterTheMaximumIntervalWhateverItCosts() {
+    follower.step();
+    paysEachTime(Duration.ofSeconds(1));
+    assertThat(untilNextReading()).isEqualTo(MAX.plusSeconds(1));
+  }
+
+  @Test
+  void ignoresOneSlowRead() {
+    follower.step();
+    paysEachTime(Duration.ofMillis(5));
+    agent.cost(Duration.ofMillis(44));
+    untilNextReading();
+    agent.cost(Duration.ofMillis(5));
+    assertThat(untilNextReading()).isEqualTo(Duration.ofMillis(2005));
+  }
+
+  @Test
+  void theFirstReadsDoNotIncreaseTheInterval() {
+    agent.cost(Duration.ofMillis(44));
+    follower.step();
+    assertThat(untilNextReading()).isEqualTo(MIN.plusMillis(44));
+    assertThat(untilNextReading()).isEqualTo(MIN.plusMillis(44));
+  }
+
+  @Test
+  void updatesTheFilesWhenAHoldEnds() throws IOException {
+    agent.changed(SELF, web("node2", MemberStatus.ALIVE, 81), web("node3", MemberStatus.ALIVE, 82));
+    follower.step();
+    agent.changed(
+        SELF, web("node2", MemberStatus.FAILED, 81), web("node3", MemberStatus.FAILED, 82));
+    follower.step();
+    clock.advance(GuardSettings.DEFAULT.hold().minus(PROBE));
+    follower.step();
+    assertThat(text()).contains("\"node2\"").contains("\"node3\"");
+    clock.advance(PROBE);
+    follower.step();
+    assertThat(text()).doesNotContain("\"node2\"").doesNotContain("\"node3\"");
+  }
+
+  /** The only instance leaves, and nothing changes afterwards. */
+  @Test
+  void removesTheLastInstanceWhenSerfHadTimeToRestart() throws IOException {
+    agent.changed(SELF, Fixtures.member("node2", MemberStatus.ALIVE, "svc=p/db:81"));
+    follower.step();
+    agent.changed(SELF, Fixtures.member("node2", MemberStatus.LEFT, "svc=p/db:81"));
+    follower.step();
+    assertThat(text()).contains("\"node2\"");
+    Duration steps = Duration.ZERO;
+    while (text().contains("\"node2\"") && steps.toSeconds() < 60) {
+      Duration pause = follower.step();
+      clock.advance(pause);
+      steps = steps.plus(pause);
+    }
+    assertThat(steps).isBetween(Duration.ofSeconds(10), Duration.ofSeconds(11));
+  }
+
+  @Test
+  void keepsTheFilesAndBacksOffWhileTheAgentIsDown() throws IOException {
+    follower.step();
+    String before = text();
+    agent.away("gone");
+    List<Duration> pauses = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      Duration pause = follower.step();
+      pauses.add(pause);
+      clock.advance(pause);
+    }
+    assertThat(pauses)
+        .extracting(Duration::toMillis)
+        .containsExactly(100L, 200L, 400L, 800L, 1600L, 3200L, 5000L, 5000L);
+    assertThat(events.lines).startsWith("reached", "lost: gone", "still away: gone").hasSize(9);
+    assertThat(events.passes).hasSize(1);
+    assertThat(text()).isEqualTo(before);
+  }
+
+  @Test
+  void readsAtOnceWhenTheAgentIsBack() throws IOException {
+    agent.cost(Duration.ofSeconds(1));
+    follower.step();
+    agent.away("gone");
+    follower.step();
+    follower.step();
+    agent.back();
+    agent.changedQuietly(SELF, web("node2", MemberStatus.ALIVE, 81));
+    assertThat(follower.step()).isEqualTo(PROBE);
+    assertThat(text()).contains("\"node2\"");
+    assertThat(events.lines)
+        .containsExactly("reached", "lost: gone", "still away: gone", "reached");
+  }
+
+  @Test
+  void startsWithAShortPauseEachTimeTheAgentIsLost() {
+    follower.step();
+    agent.away("gone");
+    follower.step();
+    follower.step();
+    agent.back();
+    follower.step();
+    agent.away("gone again");
+    assertThat(follower.step()).isEqualTo(Duration.ofMillis(100));
+  }
+
+  @Test
+  void anAgentThatAnswersOnlyStatsIsNotReachable() {
+    agent.answersHalf("no members");
+    assertThat(follower.step()).isEqualTo(Duration.ofMillis(100));
+    assertThat(follower.step()).isEqualTo(Duration.ofMillis(200));
+    assertThat(events.lines).containsExactly("still away: no members", "still away: no members");
+    assertThat(events.passes).isEmpty();
+  }
+
+  @Test
+  void doesNotReportALostAgentAtTheStop() {
+    follower.step();
+    agent.closed();
+    assertThat(follower.step()).isEqualTo(PROBE);
+    assertThat(events.lines).containsExactly("reached");
+  }
+
+  @Test
+  void treatsMembersWithoutTheAgentItselfAsALoss() throws IOException {
+    agent.changed(SELF, web("node2", MemberStatus.ALIVE, 81));
+    follower.step();
+    String before = text();
+    agent.changed();
+    follower.step();
+    agent.changed(web("node2", MemberStatus.ALIVE, 81));
+    follower.step();
+    assertThat(text()).isEqualTo(before);
+    assertThat(events.passes).hasSize(1);
+    assertThat(events.lines).hasSize(3);
+    assertThat(events.lines.get(1)).startsWith("lost: ").contains("node1");
+  }
+
+  @Test
+  void retriesAFileWithinSeconds() {
+    int[] attempts = {0};
+    follower = follower(new JsonRenderer(), failing(attempts));
+    follower.step();
+    assertThat(events.passes.get(0).failures()).isNotEmpty();
+    clock.advance(Duration.ofSeconds(3));
+    follower.step();
+    assertThat(attempts[0]).isEqualTo(2);
+  }
+
+  @Test
+  void aFileThatFailsDoesNotDelayTheOthers() throws IOException {
+    follower = follower(failing(new int[1]), new JsonRenderer());
+    for (int port = 81; port < 90; port++) {
+      follower.step();
+      agent.changedQuietly(SELF, web("node2", MemberStatus.ALIVE, port));
+      assertThat(untilNextReading()).isEqualTo(MIN);
+      assertThat(text()).contains(port + "");
+    }
+  }
+
+  private static Renderer failing(int[] attempts) {
+    return new Renderer() {
+      @Override
+      public String fileName() {
+        return "failing.conf";
+      }
+
+      @Override
+      public void render(Snapshot snapshot, Utf8Buffer out) {
+        attempts[0]++;
+        throw new RenderException("cannot render failing.conf");
+      }
+    };
+  }
+
+  @Test
+  void restoresAFileWithinSecondsWithoutAChange() throws IOException {
+    Files.createDirectory(json());
+    follower.step();
+    Files.delete(json());
+    clock.advance(Duration.ofSeconds(3));
+    follower.step();
+    assertThat(text()).contains("\"node1\"");
+    Files.writeString(json(), "edited");
+    clock.advance(Duration.ofSeconds(3));
+    follower.step();
+    assertThat(text()).contains("\"node1\"");
+  }
+}

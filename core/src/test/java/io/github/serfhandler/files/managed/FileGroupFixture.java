@@ -1,0 +1,148 @@
+package io.github.serfhandler.files.managed;
+
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.exec.ProgramResult;
+import io.github.serfhandler.exec.ProgramRunner;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.TextRenderer;
+import io.github.serfhandler.testing.RecordingLog;
+import io.github.serfhandler.testkit.ManualClock;
+import io.github.serfhandler.util.WorkerThread;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A group of files with a manual clock and simulated programs. */
+final class FileGroupFixture {
+  static final long START = Long.MAX_VALUE - 5_000_000L; // It overflows during the test.
+
+  final RecordingLog log = new RecordingLog();
+  final ManualClock clock = ManualClock.create();
+
+  /** The programs that ran: the last argument, and for a check the content of the file. */
+  final List<String> ran = new ArrayList<>();
+
+  Function<String, ProgramResult> outcome = what -> exited(0);
+  long now = START;
+
+  /** Runs after each line of the log, as another thread could at that moment. */
+  Runnable logged = () -> {};
+
+  /** How long the last reload may exceed its timeout. */
+  Duration grace = Duration.ZERO;
+
+  /** What the last reload does while it runs. */
+  ProgramRunner.Meanwhile meanwhile = () -> {};
+
+  final FileGroups groups = new FileGroups();
+  final FileGroup group;
+  private @Nullable Snapshot last;
+
+  FileGroupFixture(Path folder, FileSpec... files) {
+    FileGroup.Context context =
+        new FileGroup.Context(
+            new FileStore(clock, notice -> {}),
+            folder.resolve(".serf-handler"),
+            () -> now,
+            new ProgramRunner() {
+              @Override
+              public ProgramResult run(Program program, byte[] input) {
+                return finish(program);
+              }
+
+              @Override
+              public ProgramResult run(
+                  Program program,
+                  byte[] input,
+                  Duration grace,
+                  Runnable overdue,
+                  Meanwhile meanwhile) {
+                FileGroupFixture.this.grace = grace;
+                FileGroupFixture.this.meanwhile = meanwhile;
+                return finish(program);
+              }
+            },
+            (level, line) -> {
+              log.log(level, line);
+              logged.run();
+            },
+            false,
+            FileGroup.Context.twoBuffers(),
+            groups);
+    this.group = new FileGroup(List.of(files), null, context, new WorkerThread());
+  }
+
+  static ProgramResult exited(int status) {
+    return new ProgramResult(
+        ProgramResult.End.EXITED, status, Duration.ofMillis(20), List.of("said so"), "");
+  }
+
+  private ProgramResult finish(Program program) {
+    String last = program.argv().get(program.argv().size() - 1);
+    String what = last.startsWith("/") ? "check " + read(Path.of(last)) : last;
+    ran.add(what);
+    return outcome.apply(what);
+  }
+
+  static String read(Path file) {
+    try {
+      return Files.readString(file);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Offers a snapshot as the follower does at each pass, and runs a step. */
+  void offer(String text) {
+    if (last == null || !last.self().equals(text)) {
+      last = TextRenderer.snapshot(text);
+    }
+    group.offer(last);
+    step();
+  }
+
+  long step() {
+    try {
+      return group.step();
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Does what the group does while its command runs. */
+  void runMeanwhile() {
+    try {
+      meanwhile.run();
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Advances the time and runs each step when it is due. */
+  void pass(Duration time) {
+    long end = now + time.toNanos();
+    long wait = step();
+    while (wait <= end - now) {
+      now += wait;
+      clock.advance(Duration.ofNanos(wait));
+      wait = step();
+    }
+    clock.advance(Duration.ofNanos(end - now));
+    now = end;
+  }
+
+  /** Returns the programs that ran since the last call. */
+  List<String> ran() {
+    List<String> all = List.copyOf(ran);
+    ran.clear();
+    return all;
+  }
+}

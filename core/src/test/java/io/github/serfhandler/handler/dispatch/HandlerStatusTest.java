@@ -1,0 +1,41 @@
+package io.github.serfhandler.handler.dispatch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.handler.dispatch.HandlerStatus.State;
+import io.github.serfhandler.problem.Problem;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class HandlerStatusTest {
+  private static List<String> problems(State state, int failedInRow, boolean isTooSlow) {
+    return new HandlerStatus(
+            "deploy",
+            state,
+            "",
+            0,
+            9,
+            0,
+            failedInRow,
+            0,
+            failedInRow,
+            0,
+            0,
+            1,
+            "",
+            "status 1",
+            isTooSlow)
+        .problems().stream().map(Problem::toString).toList();
+  }
+
+  @Test
+  void tellsWhatLastsAndNotASingleFailure() {
+    assertThat(problems(State.RUNNING, 2, false)).isEmpty();
+    assertThat(problems(State.IDLE, 3, false))
+        .containsExactly("the handler deploy fails again and again: status 1");
+    assertThat(problems(State.STUCK, 3, true))
+        .satisfiesExactly(
+            stuck -> assertThat(stuck).startsWith("the handler deploy is stuck: it ignored"),
+            slow -> assertThat(slow).startsWith("the handler deploy is too slow: more events"));
+  }
+}

@@ -1,0 +1,95 @@
+package io.github.serfhandler.network.api;
+
+import static io.github.serfhandler.catalog.Fixtures.member;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.SharedInstances;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.network.api.CatalogData.AnswerKey;
+import io.github.serfhandler.network.api.Datacenter.ServiceEntry;
+import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.util.http.ServerResponse;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class CatalogDataTest {
+  private final CatalogData data =
+      new CatalogData(Snapshot.of(View.EMPTY), DownReasons.NONE, false);
+
+  private static ServerResponse response(int length) {
+    return ServerResponse.of("application/json", new byte[length]);
+  }
+
+  private boolean isKept(String key) {
+    ServerResponse answer = data.answer(key(key), () -> response(1));
+    return data.answer(key(key), () -> response(1)) == answer;
+  }
+
+  @Test
+  void keepsOtherAnswersIfTwoRequestsMakeTheSameOne() {
+    ServerResponse answer =
+        data.answer(
+            key("web"),
+            () -> {
+              ServerResponse unused = data.answer(key("web"), () -> response(1_200_000));
+              return response(1_200_000);
+            });
+
+    assertThat(answer.body()).hasSize(1_200_000);
+    assertThat(isKept("db")).isTrue();
+  }
+
+  @Test
+  void keepsOnlySomeAnswersBeyondTwoMegabytes() {
+    ServerResponse first = data.answer(key("0"), () -> response(1_200_000));
+    for (int i = 1; i < 20; i++) {
+      ServerResponse unused = data.answer(key("" + i), () -> response(900_000));
+    }
+    assertThat(data.answer(key("0"), () -> response(1))).isSameAs(first);
+    assertThat(data.answer(key("1"), () -> response(1)).body()).hasSize(1);
+    assertThat(isKept("db")).isTrue();
+  }
+
+  /** Only nodes whose registrations do not say it have to be asked. */
+  @Test
+  void showsTheReasonOfARegistration() {
+    Catalog members =
+        Catalog.of(
+            List.of(
+                member("a", MemberStatus.ALIVE, "svc=shop/web:80", "down=shop/web"),
+                member("b", MemberStatus.ALIVE, "svc=shop/web:80", "down=shop/web"),
+                member("c", MemberStatus.ALIVE, "svc=shop/web:80")));
+    Node told = members.nodes().get(0).with(one -> one.withReason("connection refused"));
+    Catalog catalog = members.with(List.of(told));
+    View view = catalog.view(ProductSubscription.of(List.of("shop"), List.of()));
+    CatalogData shown =
+        new CatalogData(new Snapshot("c", catalog, view, Map.of()), DownReasons.NONE, false);
+    assertThat(shown.datacenter("shop").instances("web"))
+        .extracting(ServiceEntry::note)
+        .contains("connection refused", "Agent alive and reachable");
+    assertThat(shown.withoutReason()).containsExactly("b");
+  }
+
+  @Test
+  void onlyTheIdOfTheCurrentRolePassesEvenIfTheServiceFailsOpen() {
+    for (boolean failsOpen : List.of(false, true)) {
+      CatalogData shown =
+          new CatalogData(SharedInstances.primaryAndReplica(failsOpen), DownReasons.NONE, false);
+      assertThat(shown.datacenter("shop").instances("pg"))
+          .hasSize(4)
+          .filteredOn(ServiceEntry::isPassing)
+          .extracting(one -> one.node().name() + " " + one.id())
+          .containsExactly("db1 primary", "db2 replica");
+    }
+  }
+
+  private static AnswerKey key(String path) {
+    return AnswerKey.of(path, "");
+  }
+}

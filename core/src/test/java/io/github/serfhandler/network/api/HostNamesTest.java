@@ -1,0 +1,103 @@
+package io.github.serfhandler.network.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.service.definition.RegistrationBody;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.util.http.HttpException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Lookups of one user hang, while other users need theirs. */
+@Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class HostNamesTest {
+  private static final Owner ALICE = new Owner(false, "alice");
+  private static final Owner BOB = new Owner(false, "bob");
+  private static final Owner ROOT = new Owner(true, "root");
+
+  private final CompletableFuture<Boolean> isBack = new CompletableFuture<>();
+  private final LocalServices services = new LocalServices(Clock.systemUTC());
+  private final HostNames names =
+      new HostNames(
+          services,
+          () -> null,
+          new OpenAccess(services, () -> null, new NodeAddresses()),
+          this::resolve);
+
+  private InetAddress resolve(String host) throws UnknownHostException {
+    if (host.equals("slow") && isBack.join()) {
+      throw new UnknownHostException(host);
+    }
+    return InetAddress.getByAddress(new byte[] {10, 7, 7, 7});
+  }
+
+  private CompletableFuture<HostNames.Place> place(String host, Owner user) {
+    return names.place(host, user).toCompletableFuture();
+  }
+
+  @AfterEach
+  void stop() {
+    names.close();
+    isBack.complete(true);
+  }
+
+  @Test
+  void aFullQueueRejectsOnlyItsUser() {
+    List<CompletableFuture<HostNames.Place>> waiting = new ArrayList<>();
+    for (int i = 0; i < 50; i++) {
+      waiting.add(place("slow", ALICE));
+    }
+    assertThatThrownBy(() -> place("db", ALICE).join())
+        .isInstanceOfSatisfying(HttpException.class, e -> assertThat(e.status()).isEqualTo(503));
+    assertThat(place("10.1.1.1", ALICE).join().isKnown()).isTrue();
+    for (Owner other : List.of(BOB, ROOT, Owner.ANYBODY, Owner.TRUSTED)) {
+      assertThat(place("db", other).join().isKnown()).isTrue();
+    }
+    isBack.complete(true);
+    assertThat(waiting).noneMatch(one -> one.join().isKnown());
+    assertThat(place("db", ALICE).join().isKnown()).isTrue();
+  }
+
+  @Test
+  void manyUsersCannotBlockATrustedOne() {
+    List<CompletableFuture<HostNames.Place>> waiting = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      waiting.add(place("slow", new Owner(false, "user" + i)));
+    }
+    assertThatThrownBy(() -> place("db", BOB).join()).isInstanceOf(HttpException.class);
+    assertThat(place("db", ROOT).join().isKnown()).isTrue();
+    isBack.complete(true);
+    assertThat(waiting).noneMatch(one -> one.join().isKnown());
+    assertThat(place("db", BOB).join().isKnown()).isTrue();
+  }
+
+  @Test
+  void aNameMovesWhileTheRefreshOfAnotherUserHangs() {
+    register("a", "slow", ALICE);
+    CompletableFuture<Void> hanging = names.refresh();
+    register("b", "db", ROOT);
+
+    names.refresh().join();
+
+    assertThat(services.service("b").orElseThrow().service()).hasToString("b:10.7.7.7:80");
+    assertThat(place("db", ALICE).join().isKnown()).isTrue();
+    assertThat(hanging).isNotDone();
+  }
+
+  private void register(String name, String host, Owner user) {
+    String body = "{\"Name\":\"%s\",\"Port\":80,\"Address\":\"%s\"}".formatted(name, host);
+    services
+        .registrar()
+        .register(RegistrationBody.of(body.getBytes(UTF_8)).service("", null), user);
+  }
+}

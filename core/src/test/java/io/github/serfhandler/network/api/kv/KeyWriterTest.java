@@ -1,0 +1,326 @@
+package io.github.serfhandler.network.api.kv;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.config.ConfigIndex;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Trust;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.kv.PlainPair;
+import io.github.serfhandler.config.publish.Broadcaster;
+import io.github.serfhandler.config.publish.LocalPublisher;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.testing.RecordingLog;
+import io.github.serfhandler.util.http.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Writes keys in the order in which Consul's clients do. */
+class KeyWriterTest {
+  private static final String TOKEN = UUID.randomUUID().toString();
+
+  @TempDir private Path folder;
+  private final HttpClient client = HttpClient.newHttpClient();
+  private KeyValues keys;
+  private HttpServer server;
+
+  @BeforeEach
+  void start() throws Exception {
+    start(/* showsKeys= */ true);
+  }
+
+  private void start(boolean showsKeys) throws Exception {
+    RecordingLog log = new RecordingLog();
+    FileStore files = new FileStore(Clock.systemUTC(), log::add);
+    ConfigStore store = new ConfigStore(folder, files, Clock.systemUTC(), 3, log::add);
+    Replica replica =
+        new Replica(
+            store,
+            Trust.EVERYONE,
+            update ->
+                update.content().filter(value -> value.member("port").isPresent()).isPresent()
+                    ? Optional.of("port is not allowed")
+                    : Optional.empty());
+    replica.keep("shop");
+    keys = new KeyValues(new ConfigIndex(store, Clock.systemUTC()), showsKeys, Runnable::run, log);
+    keys.products(Set.of("shop"), List.of("shop"), Set.of());
+    keys.cluster(Set.of("shop", "blog"), "shop");
+    keys.publisher(() -> new LocalPublisher(replica, new Nobody(), UnaryOperator.identity()));
+    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    server = new HttpServer(new HttpServer.Options(anyPort, Optional.of(TOKEN), 100), log);
+    keys.addTo(server);
+    CountDownLatch isRead = new CountDownLatch(1);
+    keys.listener((index, refreshed) -> isRead.countDown());
+    server.start();
+    assertThat(!showsKeys || isRead.await(60, SECONDS))
+        .isTrue(); // Before, questions for a key get 500.
+  }
+
+  /** The other nodes. */
+  private static final class Nobody implements Broadcaster {
+    @Override
+    public void requireSendable(Update update) {}
+
+    @Override
+    public void send(Key key) {}
+  }
+
+  @AfterEach
+  void stop() {
+    server.close();
+    keys.close();
+  }
+
+  private HttpResponse<String> send(String method, String path, String body)
+      throws IOException, InterruptedException {
+    URI uri = URI.create("http://127.0.0.1:" + server.address().getPort() + "/v1/kv/" + path);
+    return client.send(
+        HttpRequest.newBuilder(uri)
+            .method(method, BodyPublishers.ofString(body.replace('\'', '"')))
+            .header("X-Consul-Token", TOKEN)
+            .build(),
+        BodyHandlers.ofString());
+  }
+
+  private String put(String path, String body) throws IOException, InterruptedException {
+    HttpResponse<String> response = send("PUT", path, body);
+    return (response.statusCode() == 200 ? "" : response.statusCode() + " ") + response.body();
+  }
+
+  private String get(String path) throws IOException, InterruptedException {
+    return send("GET", path + "?raw", "").body().replaceAll("\\s+", "");
+  }
+
+  private long modifyIndex(String path) throws IOException, InterruptedException {
+    String pairs = send("GET", path, "").body();
+    return JsonValue.parse(pairs).asArray().elements().get(0).required("ModifyIndex").asLong();
+  }
+
+  @Test
+  void changesNoKeyWhileKeysAreNotShown() throws Exception {
+    assertThat(put("shop/db", "{'a': 1}")).isEqualTo("true");
+    stop();
+    start(/* showsKeys= */ false);
+    assertThat(put("shop/db", "{'a': 2}")).startsWith("403 ").contains("set api.kv: on");
+    assertThat(send("DELETE", "shop/db", "").statusCode()).isEqualTo(403);
+    assertThat(folder.resolve("shop/db.json")).content().contains("\"a\": 1");
+  }
+
+  @Test
+  void publishesReadsAndDeletes() throws Exception {
+    assertThat(send("GET", "shop/db", "").statusCode()).isEqualTo(404);
+    assertThat(put("shop/db", "{'a': 1}")).isEqualTo("true");
+    assertThat(get("shop/db")).isEqualTo("{\"a\":1}");
+    assertThat(put("config/shop/db", "{'a': 2}")).isEqualTo("true");
+    assertThat(get("shop/db")).isEqualTo("{\"a\":2}");
+    assertThat(send("DELETE", "shop/db", "").body()).isEqualTo("true");
+    assertThat(send("GET", "shop/db", "").statusCode()).isEqualTo(404);
+    assertThat(send("DELETE", "shop/db", "").body()).isEqualTo("true");
+  }
+
+  /** As events, joining and leaving: a key belongs to all nodes. */
+  @Test
+  void nobodyPublishesWithoutTheToken() throws Exception {
+    assertThat(put("shop/db", "{'a': 1}")).isEqualTo("true");
+    server.close();
+    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    server =
+        new HttpServer(new HttpServer.Options(anyPort, Optional.empty(), 100), new RecordingLog());
+    keys.addTo(server);
+    server.start();
+    for (String route : server.routes()) {
+      String method = route.split(" ", 2)[0];
+      assertThat(send(method, "shop/db", "{}").statusCode())
+          .as(route)
+          .isEqualTo(method.equals("GET") ? 200 : 403);
+    }
+    assertThat(get("shop/db")).isEqualTo("{\"a\":1}");
+  }
+
+  @Test
+  void comparesWithTheIndexThatTheClientHasRead() throws Exception {
+    assertThat(put("shop/db?cas=0", "{'a': 1}")).isEqualTo("true");
+    assertThat(put("shop/db?cas=0", "{'a': 2}")).isEqualTo("false");
+    long index = modifyIndex("shop/db");
+    assertThat(put("shop/db?cas=1", "{'a': 2}")).isEqualTo("false");
+    assertThat(put("shop/db?cas=" + index, "{'a': 2}")).isEqualTo("true");
+    assertThat(put("shop/db?cas=" + index, "{'a': 3}")).isEqualTo("false");
+    assertThat(get("shop/db")).isEqualTo("{\"a\":2}");
+    assertThat(send("DELETE", "shop/db?cas=" + index, "").body()).isEqualTo("false");
+    index = modifyIndex("config/shop/db");
+    assertThat(send("DELETE", "shop/db?cas=" + index, "").body()).isEqualTo("true");
+    assertThat(put("shop/db?cas=0", "{'a': 4}")).isEqualTo("true");
+  }
+
+  @Test
+  void deletesAllKeysBelowAPrefix() throws Exception {
+    for (String key : List.of("a1", "a2", "b")) {
+      assertThat(put("shop/" + key, "{}")).isEqualTo("true");
+    }
+    assertThat(send("DELETE", "shop/a?recurse", "").body()).isEqualTo("true");
+    assertThat(send("GET", "shop/?keys", "").body()).isEqualTo("[\"shop/b\"]");
+    assertThat(send("DELETE", "?recurse", "").statusCode()).isEqualTo(400);
+  }
+
+  @Test
+  void keepsAnyValueUnderANameThatIsNoConfiguration() throws Exception {
+    assertThat(send("GET", "?keys", "").body()).isEqualTo("[]");
+    assertThat(put("shop/db", "{}")).isEqualTo("true");
+    for (String name : List.of("a", "fabio/config", "config/app/data", "shop/a/b", "%C3%A4%20x/")) {
+      assertThat(put(name + "?cas=0&flags=18446744073709551615", " a: 1\n")).isEqualTo("true");
+      assertThat(send("GET", name + "?raw", "").body()).isEqualTo(" a: 1\n");
+      assertThat(send("GET", name, "").body()).contains("\"Flags\":18446744073709551615");
+      assertThat(put(name + "?cas=1", "")).isEqualTo("false");
+      assertThat(put(name + "?cas=" + modifyIndex(name), "")).isEqualTo("true");
+      assertThat(send("GET", name, "").body()).contains("\"Value\":null");
+    }
+    assertThat(send("DELETE", "s?recurse", "").statusCode()).isEqualTo(400);
+    assertThat(send("DELETE", "config/?recurse", "").statusCode()).isEqualTo(400);
+    for (String path : List.of("a", "fab?recurse", "config/app/?recurse")) {
+      assertThat(send("DELETE", path, "").body()).isEqualTo("true");
+    }
+    assertThat(JsonValue.parse(send("GET", "?keys", "").body()).asArray().elements())
+        .extracting(JsonValue::asText)
+        .containsExactly("config/shop/db", "shop/a/b", "shop/db", "ä x/");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "config/",
+        "config/data",
+        "config/shop/",
+        "config/shop/data",
+        "config/shop,prod/data",
+        "config/shop/server.port",
+        "config/application/data",
+        "shop/",
+        "shop/WORKERS"
+      })
+  void keepsTextAndFlagsInTheFoldersOfAProduct(String name) throws Exception {
+    assertThat(put(name + "?cas=0&flags=7", "port: 80\n")).isEqualTo("true");
+    assertThat(send("GET", name + "?raw", "").body()).isEqualTo("port: 80\n");
+    assertThat(send("GET", name, "").body()).contains("\"Flags\":7,");
+    assertThat(put(name + "?cas=" + modifyIndex(name), "{'a':1}")).isEqualTo("true");
+    assertThat(send("GET", name + "?raw", "").body()).isEqualTo("{\"a\":1}");
+    assertThat(send("GET", "?keys", "").body()).isEqualTo("[\"" + name + "\"]");
+    assertThat(send("DELETE", name, "").body()).isEqualTo("true");
+    assertThat(send("GET", "?keys", "").body()).isEqualTo("[]");
+  }
+
+  @Test
+  void aSemicolonIsPartOfTheName() throws Exception {
+    assertThat(put("a", "1")).isEqualTo("true");
+    assertThat(put("a;b=%C3%A4/c+d", "2")).isEqualTo("true");
+    assertThat(put("a;b", "3")).isEqualTo("true");
+    assertThat(get("a")).isEqualTo("1");
+    assertThat(get("a%3Bb")).isEqualTo("3");
+    assertThat(send("GET", "?keys", "").body()).isEqualTo("[\"a\",\"a;b\",\"a;b=\u00e4/c+d\"]");
+  }
+
+  @Test
+  void springsDocumentIsIndependentOfTheKeyData() throws Exception {
+    assertThat(put("shop/data", "{'a': 1}")).isEqualTo("true");
+    assertThat(put("config/shop/data", "b: 2")).isEqualTo("true");
+    assertThat(put("shop/data", "{'a': 3}")).isEqualTo("true");
+    assertThat(get("config/shop/data")).isEqualTo("b:2");
+    assertThat(send("DELETE", "config/shop/data", "").body()).isEqualTo("true");
+    assertThat(get("shop/data")).isEqualTo("{\"a\":3}");
+  }
+
+  @Test
+  void aPairStaysVisibleWhenAProductGetsTheNameOfItsFolder() throws Exception {
+    assertThat(put("config/mail/data", "a: 1")).isEqualTo("true");
+    keys.cluster(Set.of("shop", "mail", "config"), "shop");
+    assertThat(put("config/mail/data", "a: 2")).isEqualTo("true");
+    server.close();
+    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    server =
+        new HttpServer(new HttpServer.Options(anyPort, Optional.empty(), 100), new RecordingLog());
+    keys.addTo(server);
+    server.start();
+    assertThat(get("config/mail/data")).isEqualTo("a:2");
+    assertThat(send("GET", "config/mail/?recurse", "").statusCode()).isEqualTo(200);
+    assertThat(send("GET", "mail/db", "").statusCode()).isEqualTo(403);
+  }
+
+  @ParameterizedTest
+  @ValueSource(chars = {0, 0x7f, '"'})
+  void keepsTheLongestValueOfConsulAlsoIfJsonWouldEscapeIt(char escaped) throws Exception {
+    String value = String.valueOf(escaped).repeat(512 * 1024);
+    assertThat(put("blob", value)).isEqualTo("true");
+    assertThat(send("GET", "blob?raw", "").body().equals(value)).isTrue();
+  }
+
+  @Test
+  void aPlainPairHasAnyBytesAndOnlyItsOwnName() {
+    byte[] bytes = {0, -1, 'a'};
+    JsonObject content = new PlainPair("a", bytes, 0).content();
+    assertThat(PlainPair.of(PlainPair.key("shop", "a"), content).orElseThrow().value())
+        .isEqualTo(bytes);
+    assertThat(PlainPair.of(PlainPair.key("shop", "b"), content)).isEmpty();
+    assertThat(PlainPair.of(PlainPair.key("shop", "a"), content.without("base64"))).isEmpty();
+  }
+
+  @Test
+  void keepsTheVersionOfAChangedFile() throws Exception {
+    assertThat(put("shop/db", "{'a': 1}")).isEqualTo("true");
+    assertThat(put("shop/db", "{'_version': 1, 'a': 2}")).isEqualTo("true");
+    assertThat(put("shop/db", "{'_version': 1, 'a': 3}"))
+        .contains("is rejected: the value has the _version");
+    assertThat(put("shop/db", "{'_version': 'x'}")).contains("_version is not a version");
+  }
+
+  @Test
+  void saysWhatToSendInstead() throws Exception {
+    String object = "send a JSON object without flags, or delete the key first\n";
+    assertThat(put("shop/db", "{}")).isEqualTo("true");
+    assertThat(put("shop/db", "test")).startsWith("400 shop/db: not JSON").endsWith(object);
+    assertThat(put("config/shop/db", "'test'")).endsWith(object);
+    assertThat(put("shop/db", "")).endsWith(object);
+    assertThat(put("shop/db", "{'key': 'ENC[AES256_GCM,data:b'}"))
+        .startsWith("400 shop/db: /key has what SOPS has encrypted (run sops -d)");
+    assertThat(put("shop/db", "{'port': 1}"))
+        .isEqualTo("400 shop/db is rejected: port is not allowed\n");
+    assertThat(put("", "{}")).startsWith("400 Missing key name");
+    assertThat(put("a".repeat(600), "{}")).startsWith("400 a key has at most 512");
+    assertThat(put("a?flags=-1", "")).startsWith("400 Invalid flags");
+    assertThat(put("blog/db", "{}"))
+        .startsWith("400 blog/db is rejected: this node does not keep ")
+        .contains("blog");
+    assertThat(put("shop/db?flags=42", "{}")).startsWith("400 shop/db: flags are not kept");
+    assertThat(put("shop/db?acquire=1", "{}")).startsWith("501 ");
+    assertThat(put("shop/db?cas=x", "{}")).startsWith("400 Invalid cas");
+    assertThat(put("shop/db", "{'a': '" + "1".repeat(Update.MAX_FILE_BYTES) + "'}"))
+        .startsWith("413 the body has 1048585 bytes; the maximum is 1048576");
+    assertThat(put("shop/db", "{'a': '" + "1".repeat(500_000) + "'}")).isEqualTo("true");
+    keys.publisher(() -> null);
+    assertThat(put("shop/db", "{}")).startsWith("503 this node cannot publish now");
+  }
+}

@@ -1,0 +1,114 @@
+package io.github.serfhandler.service.check;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class CheckSecretsTest {
+  private static String hide(CheckKind kind, String output, String... target) {
+    return CheckSecrets.hide(Services.check("id", kind, target), output);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "Cannot GET /health?token=s3cret, Cannot GET /health?***",
+    "unknown token s3cret, unknown token ***",
+    "invalid pass a b c, invalid pass ***",
+    "invalid pass a%20b+c, invalid pass ***",
+    "404 Not Found: /health, 404 Not Found: /health",
+  })
+  void hidesTheQueryOfAUrl(String output, String shown) {
+    String url = "http://web:8080/health?token=s3cret&pass=a%20b+c&x=1";
+    String all = output.replace("?token=s3cret", url.substring(url.indexOf('?')));
+    assertThat(hide(CheckKind.HTTP, all, url)).isEqualTo(shown);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--password=S3cret",
+        "--password=geheim",
+        "--password geheim",
+        "-p geheim",
+        "-pgeheim",
+        "-u admin:geheim",
+        "S3cret",
+        "http://admin:geheim@db:80/path",
+        "http://db/path?geheim",
+        "-H 'Authorization: Bearer geheim'",
+        "-H X-Token:geheim",
+      })
+  void hidesArgumentsThatMayBeSecrets(String arguments) {
+    String output =
+        "status 2: cannot use geheim or S3cret at localhost port 5432 of /run/db: refused";
+    String shown = output.replace(arguments.contains("S3cret") ? "S3cret" : "geheim", "***");
+    List<String> words = new ArrayList<>(List.of("/usr/bin/check"));
+    words.addAll(List.of(arguments.split(" ")));
+    words.addAll(List.of("-h", "localhost", "-p", "5432", "/run/db", "--refused"));
+    assertThat(hide(CheckKind.RUN, output, words.toArray(String[]::new))).isEqualTo(shown);
+    // The same as a script.
+    assertThat(
+            hide(CheckKind.RUN, output, "/bin/sh", "-c", String.join(" ", words) + " | grep PONG"))
+        .isEqualTo(shown);
+  }
+
+  @Test
+  void keepsWhatExplainsTheReason() {
+    String output = "status 7: curl: (7) Failed to connect to localhost port 8080: PONG expected";
+    assertThat(
+            hide(
+                CheckKind.RUN,
+                output,
+                "/bin/sh",
+                "-c",
+                "curl -fsS --max-time 5 http://localhost:8080/health | grep PONG"))
+        .isEqualTo(output);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "http://admin:geheim@web:8080/health?token=x, http://web:8080/health",
+    "https://web/health#x, https://web/health",
+    "htp://a:b/c@web, htp://a:b/c@web",
+    "127.0.0.1:80, 127.0.0.1:80",
+  })
+  void showsSchemeHostAndPath(String target, String shown) {
+    assertThat(CheckSecrets.withoutSecrets(target)).isEqualTo(shown);
+  }
+
+  @Test
+  void invalidUrlsAreReportedWithoutSecrets() {
+    for (String url : List.of("ftp://web/?geheim", "http://a:geheim@web/", "//a:geheim@x:y?z")) {
+      assertThatThrownBy(() -> HttpCheck.parse(url)).hasMessageNotContaining("geheim");
+      assertThatThrownBy(() -> HostPort.parse(url)).hasMessageNotContaining("geheim");
+    }
+    assertThat(Services.check("id", CheckKind.TCP, "geheim:80")).hasToString("id");
+  }
+
+  /** What an application prints about itself, here and for other nodes. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          500 Error: {"db": "down", "password": "hunter2"} | 500 Error: {"db": "down", "password": ***} | 500 Error: {"db": ***, "password": ***}
+          503 Error: cannot connect, DB_PASSWORD=hunter2 host=db1 | 503 Error: cannot connect, DB_PASSWORD=*** host=db1 | 503 Error: cannot connect, DB_PASSWORD=*** host=***
+          500 Error: {"api_key": "hunt | 500 Error: {"api_key": *** | 500 Error: {"api_key": ***
+          500 Error: no postgres://app:p@ss@db1/shop | 500 Error: no postgres://app:***@db1/shop | 500 Error: no postgres://app:***@db1/shop
+          502 Error: sent Bearer eyJhbGci.x-y to http://a:80/ | 502 Error: sent Bearer *** to http://a:80/ | 502 Error: sent Bearer *** to http://a:80/
+          500 Error: {"keys":["a1"],"msg":"a \\"b2\\" c"} | 500 Error: {"keys":["a1"],"msg":"a \\"b2\\" c"} | 500 Error: {"keys":***,"msg":***}
+          500 Error: password hunter2 fails, password expired | 500 Error: password *** fails, password expired | 500 Error: password *** fails, password expired
+          503 Service Unavailable: the database db1:5432 is down | 503 Service Unavailable: the database db1:5432 is down | 503 Service Unavailable: the database db1:5432 is down
+          """)
+  void hidesValuesOfAnAnswer(String answer, String here, String elsewhere) {
+    String shown = hide(CheckKind.HTTP, answer, "http://127.0.0.1:80/");
+    assertThat(shown).isEqualTo(here);
+    assertThat(CheckSecrets.withoutValues(shown)).isEqualTo(elsewhere);
+  }
+}

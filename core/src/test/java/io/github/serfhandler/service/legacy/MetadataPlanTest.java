@@ -1,0 +1,202 @@
+package io.github.serfhandler.service.legacy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.config.metadata.SharedMetadata;
+import io.github.serfhandler.service.legacy.MetadataPlan.Other;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.constraints.IntRange;
+import org.junit.jupiter.api.Test;
+
+class MetadataPlanTest {
+  private static final String[] TAGS = {"", "primary", "replica", "v2"};
+
+  /**
+   * Nodes with one instance each, which exchange what they publish. A message arrives at each node
+   * at another time; the newest version of a key counts everywhere.
+   */
+  private static final class Fleet {
+    /** A key with its version and writer, so that all nodes choose the same of two. */
+    private record Entry(String key, int version, int writer, Object content) {
+      boolean isNewerThan(Entry other) {
+        return version != other.version ? version > other.version : writer > other.writer;
+      }
+    }
+
+    final java.util.Random random;
+    final List<InstanceMetadata> registered = new ArrayList<>();
+    final List<Map<String, Entry>> copies = new ArrayList<>();
+    final List<List<Entry>> inbox = new ArrayList<>();
+    int messages;
+
+    Fleet(long seed) {
+      random = new java.util.Random(seed);
+    }
+
+    void add() {
+      // It gets the present state when it joins.
+      copies.add(new TreeMap<>(copies.isEmpty() ? Map.of() : copies.get(0)));
+      inbox.add(new ArrayList<>(inbox.isEmpty() ? List.of() : inbox.get(0)));
+      registered.add(metadata(TAGS[random.nextInt(TAGS.length)]));
+    }
+
+    void register(int node) {
+      registered.set(node, metadata(TAGS[random.nextInt(TAGS.length)]));
+    }
+
+    Optional<SharedMetadata> shared(int at) {
+      Entry entry = copies.get(at).get("shared");
+      return entry == null ? Optional.empty() : Optional.of((SharedMetadata) entry.content);
+    }
+
+    @SuppressWarnings("unchecked")
+    SortedMap<String, InstanceMetadata> own(int at, int node) {
+      Entry entry = copies.get(at).get("node" + node);
+      return entry == null ? new TreeMap<>() : (SortedMap<String, InstanceMetadata>) entry.content;
+    }
+
+    InstanceMetadata shown(int at, int node) {
+      InstanceMetadata own = own(at, node).get("80");
+      return own != null
+          ? own
+          : shared(at).map(SharedMetadata::metadata).orElse(InstanceMetadata.NONE);
+    }
+
+    /** Lets a node publish what its plan says; returns whether it does. */
+    boolean step(int node, boolean cleans) {
+      MetadataPlan.State state =
+          new MetadataPlan.State(
+              new TreeMap<>(Map.of("80", registered.get(node))), shared(node), own(node, node));
+      List<Other> others = new ArrayList<>();
+      for (int other = 0; other < registered.size(); other++) {
+        if (other != node) {
+          others.add(new Other(shown(node, other), own(node, other).isEmpty()));
+        }
+      }
+      MetadataPlan plan = MetadataPlan.now(state, others.stream().anyMatch(Other::isShared));
+      if (plan.equals(MetadataPlan.NOTHING) && cleans) {
+        plan = MetadataPlan.later(state, List.of(), others, true);
+      }
+      plan.shared().ifPresent(shared -> publish(node, "shared", shared));
+      plan.own().ifPresent(own -> publish(node, "node" + node, own));
+      return !plan.equals(MetadataPlan.NOTHING);
+    }
+
+    void publish(int node, String key, Object content) {
+      messages++;
+      Entry before = copies.get(node).get(key);
+      Entry entry = new Entry(key, before == null ? 1 : before.version + 1, node, content);
+      copies.get(node).put(key, entry);
+      inbox.forEach(one -> one.add(entry));
+    }
+
+    boolean receive(int node) {
+      if (inbox.get(node).isEmpty()) {
+        return false;
+      }
+      Entry entry = inbox.get(node).remove(random.nextInt(inbox.get(node).size()));
+      copies.get(node).merge(entry.key, entry, (a, b) -> b.isNewerThan(a) ? b : a);
+      return true;
+    }
+
+    /** Goes on until all is quiet; returns false if that takes too long. */
+    boolean settle(boolean cleans) {
+      for (int i = 0; i < 1000; i++) {
+        boolean isChanged = false;
+        for (int node = 0; node < copies.size(); node++) {
+          while (receive(node)) {
+            isChanged = true;
+          }
+          isChanged |= random.nextBoolean() && step(node, cleans);
+        }
+        if (!isChanged && inbox.stream().allMatch(List::isEmpty) && !anyStep(cleans)) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    private boolean anyStep(boolean cleans) {
+      for (int node = 0; node < copies.size(); node++) {
+        if (step(node, cleans)) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    long keys() {
+      return copies.get(0).values().stream()
+          .filter(entry -> !(entry.content instanceof Map<?, ?> own && own.isEmpty()))
+          .count();
+    }
+  }
+
+  private static InstanceMetadata metadata(String tag) {
+    return new InstanceMetadata(
+        new ServiceMetadata(tag.isEmpty() ? List.of() : List.of(tag), Map.of()));
+  }
+
+  @Property(tries = 300)
+  void everyInstanceShowsWhatItRegistered(
+      @ForAll long seed, @ForAll @IntRange(min = 1, max = 7) int nodes) {
+    Fleet fleet = new Fleet(seed);
+    if (fleet.random.nextBoolean()) { // An older version has written something.
+      fleet.add();
+      fleet.publish(0, "shared", new SharedMetadata(metadata("replica"), false));
+    }
+    while (fleet.copies.size() < nodes) {
+      fleet.add();
+      for (int i = fleet.random.nextInt(10); i > 0; i--) {
+        int node = fleet.random.nextInt(fleet.copies.size());
+        switch (fleet.random.nextInt(4)) {
+          case 0 -> fleet.register(node);
+          case 1 -> fleet.step(node, fleet.random.nextBoolean());
+          default -> fleet.receive(node);
+        }
+      }
+    }
+    assertThat(fleet.settle(true)).isTrue();
+    for (int at = 0; at < nodes; at++) {
+      for (int node = 0; node < nodes; node++) {
+        InstanceMetadata registered = fleet.registered.get(node);
+        boolean follows =
+            registered.isEmpty() && fleet.shared(at).filter(one -> !one.isRegistered()).isPresent();
+        if (!follows) {
+          assertThat(fleet.shown(at, node)).isEqualTo(registered);
+        }
+      }
+    }
+    assertThat(fleet.keys()).isLessThanOrEqualTo(nodes + 1);
+  }
+
+  @Test
+  void equalInstancesNeedOneKey() {
+    Fleet fleet = new Fleet(1);
+    for (int node = 0; node < 50; node++) {
+      fleet.add();
+      fleet.registered.set(node, metadata("v1"));
+      assertThat(fleet.settle(false)).isTrue();
+    }
+    assertThat(fleet.keys()).isEqualTo(1);
+    assertThat(fleet.messages).isEqualTo(1);
+    for (int node = 0; node < 50; node++) { // An update of the application, node by node.
+      fleet.registered.set(node, metadata("v2"));
+      assertThat(fleet.settle(false)).isTrue();
+    }
+    assertThat(fleet.settle(true)).isTrue();
+    assertThat(fleet.keys()).isEqualTo(1);
+    fleet.registered.set(0, metadata("canary"));
+    assertThat(fleet.settle(true)).isTrue();
+    assertThat(fleet.keys()).isEqualTo(2);
+  }
+}

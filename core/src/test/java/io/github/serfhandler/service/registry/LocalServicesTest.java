@@ -1,0 +1,1947 @@
+package io.github.serfhandler.service.registry;
+
+import static io.github.serfhandler.service.check.HealthStatus.CRITICAL;
+import static io.github.serfhandler.service.check.HealthStatus.PASSING;
+import static io.github.serfhandler.service.check.HealthStatus.PENDING;
+import static io.github.serfhandler.service.check.Services.service;
+import static io.github.serfhandler.service.check.Services.ttl;
+import static io.github.serfhandler.service.check.Services.web;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.github.serfhandler.catalog.Listing;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckResult;
+import io.github.serfhandler.service.check.CheckSpec;
+import io.github.serfhandler.service.check.CheckState;
+import io.github.serfhandler.service.check.CheckTracker;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.check.Services;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.service.definition.RegistrationBody;
+import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.service.tags.TagPlan;
+import io.github.serfhandler.testkit.ManualClock;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.WorkerThread;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class LocalServicesTest {
+  private static final Duration TTL = Duration.ofSeconds(30);
+  private static final ServiceTags EMPTY = new ServiceTags(Map.of("products", "shop"));
+
+  private final ManualClock clock = ManualClock.create();
+  private final LocalServices services = create();
+
+  private LocalServices create() {
+    Instant start = clock.instant();
+    return new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
+  }
+
+  private LocalServices open(Path folder) {
+    LocalServices opened = create();
+    opened.open(new FileStore(clock, notice -> {}), folder);
+    opened.onChange(() -> {}); // As a monitor does.
+    return opened;
+  }
+
+  private static CheckSpec http(int number) {
+    return Services.check("http" + number, CheckKind.HTTP, "http://127.0.0.1:1/");
+  }
+
+  private ServiceState only() {
+    return services.services().get(0);
+  }
+
+  /** Runs the checks that are due, all with this result. */
+  private List<CheckTracker> run(CheckResult result) {
+    List<CheckTracker> due = services.start();
+    due.forEach(check -> services.finish(check, result));
+    return due;
+  }
+
+  private Map<String, String> plan(ServiceTags present) {
+    return services.plan(present).tags().all();
+  }
+
+  @Test
+  void replacesAServiceWithTheSameIdOrAtTheSamePlace() {
+    services.registrar().register(service("a", "shop", 8080, false, http(1)));
+    services.registrar().register(service("a", "shop", 8081, false, http(1)));
+    services.registrar().register(service("b", "shop", 8081, false, http(2)));
+    assertThat(services.services()).hasSize(1);
+    assertThat(only().service().id()).isEqualTo("b");
+    assertThat(services.checks()).singleElement().matches(check -> check.serviceId().equals("b"));
+  }
+
+  /** The thread that sets the tags may wait for Serf. */
+  @Test
+  void othersKnowOfAServiceBeforeItIsInTheTags(@TempDir Path folder) {
+    try (ToldServices told = new ToldServices(services, folder)) {
+      services.registrar().register(web(80));
+      assertThat(plan(EMPTY)).containsKey("record");
+      services.registrar().register(web(81));
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(told.all())
+                      .extracting(ServiceRegistration::toString)
+                      .containsExactly("shop/web:80", "shop/web:81"));
+    }
+  }
+
+  /** Its entry must not pass for one that somebody has set by hand. */
+  @Test
+  void aDeregisteredServiceDoesNotReturnWithOldTags(@TempDir Path folder) {
+    try (ToldServices told = new ToldServices(services, folder)) {
+      services.registrar().register(web(80));
+      assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:80"); // Not set yet.
+      assertThat(services.registrar().deregister("web-80")).isTrue();
+      boolean unused = services.hasNews();
+      assertThat(told.all()).isEmpty();
+
+      services.registrar().register(web(80));
+      ServiceTags announced = services.next(EMPTY);
+      services.adopt(announced);
+      assertThat(services.registrar().deregister("web-80")).isTrue();
+      ServiceTags removed = services.next(announced);
+      TagPlan ofOldSnapshot = services.plan(announced);
+      assertThat(told.all()).as(ofOldSnapshot.toString()).isEmpty();
+
+      services.adopt(removed);
+      services.adopt(announced); // Now somebody has.
+      assertThat(plan(announced)).containsEntry("svc", "shop/web:80");
+      assertThat(told.all()).hasSize(1);
+    }
+  }
+
+  @Test
+  void aDrainOfAllApplicationsShowsAtEachOfThem() {
+    services.registrar().register(web(80), Owner.ANYBODY);
+    services.drainer().drain(LocalServices.APPLICATIONS, "the night shift", Owner.ANYBODY);
+    assertThat(services.drainer().maintenance(web(80)).map(Listing.Check::notes))
+        .contains("the night shift");
+  }
+
+  @Test
+  void aPortForTcpAndUdpIsRegisteredTwice() {
+    for (String tag : List.of("tcp", "udp")) {
+      services
+          .registrar()
+          .register(
+              new LocalService(
+                  tag, "shop", "dns", 53, null, List.of(tag), Map.of(), List.of(), false));
+    }
+    assertThat(plan(EMPTY)).containsEntry("svc", "shop/dns:53");
+    assertThat(services.registrar().deregister("udp")).isTrue();
+    assertThat(plan(EMPTY)).containsEntry("svc", "shop/dns:53");
+    assertThat(services.registrar().deregister("tcp")).isTrue();
+    assertThat(services.services()).isEmpty();
+  }
+
+  @Test
+  void aTwinOfAnotherUserDoesNotTurnOffTheChecksOfTheFirst() {
+    Owner alice = new Owner(false, "alice");
+    Owner bob = new Owner(false, "bob");
+    services.registrar().register(web(80, ttl("hers", TTL, Duration.ZERO)), alice);
+    List<CheckSpec> his = List.of(ttl("his", TTL, Duration.ZERO));
+    services
+        .registrar()
+        .register(
+            new LocalService("twin", "shop", "web", 80, null, List.of("udp"), Map.of(), his, false),
+            bob);
+    assertThat(services.registrar().report("hers", PASSING, "", alice)).isTrue();
+    assertThat(services.registrar().report("his", CRITICAL, "", bob)).isTrue();
+    assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:80").doesNotContainKey("down");
+    assertThat(services.registrar().report("hers", CRITICAL, "", alice)).isTrue();
+    assertThat(services.registrar().report("his", PASSING, "", bob)).isTrue();
+    assertThat(plan(EMPTY)).containsEntry("down", "shop/web:80");
+  }
+
+  @Test
+  void workersWithoutAPortAreDownOnlyTogether() {
+    services.registrar().register(service("a", "shop", 0, false, ttl("ttl-a", TTL, Duration.ZERO)));
+    services.registrar().register(service("b", "shop", 0, false, ttl("ttl-b", TTL, Duration.ZERO)));
+    assertThat(services.registrar().report("ttl-a", CRITICAL, "")).isTrue();
+    assertThat(services.registrar().report("ttl-b", PASSING, "")).isTrue();
+    assertThat(plan(EMPTY)).containsEntry("svc", "shop/web").doesNotContainKey("down");
+    assertThat(services.registrar().report("ttl-b", CRITICAL, "")).isTrue();
+    assertThat(plan(EMPTY)).containsEntry("down", "shop/web");
+    assertThat(services.registrar().deregister("b")).isTrue();
+    assertThat(services.registrar().report("ttl-a", PASSING, "")).isTrue();
+    assertThat(plan(EMPTY)).containsEntry("svc", "shop/web").doesNotContainKey("down");
+  }
+
+  /** Some applications make a new service ID for each start. */
+  @Test
+  void aWorkerWithoutAPortRegistersAgainAfterACrash() {
+    services.registrar().register(service("a", "shop", 0, false, ttl("ttl", TTL, Duration.ZERO)));
+    services.registrar().register(service("b", "shop", 0, false, ttl("ttl", TTL, Duration.ZERO)));
+    assertThat(services.services()).hasSize(1);
+    assertThat(only().service().id()).isEqualTo("b");
+    services.registrar().register(service("c", "shop", 0, false, ttl("other", TTL, Duration.ZERO)));
+    assertThat(services.services()).hasSize(2);
+  }
+
+  @Test
+  void limitsTheNumberOfServices() {
+    for (int i = 0; i < 1000; i++) {
+      services.registrar().register(web(1000 + i));
+    }
+    assertThatThrownBy(() -> services.registrar().register(web(9999)))
+        .hasMessageContaining("1000 services");
+    services.registrar().register(service("web-1000", "shop", 9999, false));
+  }
+
+  /** Otherwise they would need more memory than a small node has. */
+  @Test
+  @Tag("slow")
+  void limitsTheLengthOfAllRegistrations() {
+    CheckSpec[] long1 =
+        IntStream.range(0, 16)
+            .mapToObj(i -> Services.check("c" + i, CheckKind.HTTP, "http://a/" + "x".repeat(2000)))
+            .toArray(CheckSpec[]::new);
+    assertThatThrownBy(
+            () ->
+                IntStream.range(1, 256)
+                    .forEach(port -> services.registrar().register(web(port, long1))))
+        .hasMessageContaining("would have more than 4194304 characters");
+    assertThat(services.services()).hasSizeBetween(100, 130);
+    services.registrar().register(web(1, long1));
+    assertThat(services.registrar().deregister("web-1")).isTrue();
+    services.registrar().register(web(2000, long1));
+
+    LocalServices shared = create();
+    assertThatThrownBy(
+            () ->
+                IntStream.range(1, 256)
+                    .forEach(port -> shared.registrar().register(web(port, long1), Owner.ANYBODY)))
+        .hasMessageContaining("would have more than 4194304 characters");
+    int size = shared.services().size();
+    shared.registrar().register(web(2000, long1), Owner.TRUSTED);
+    shared.registrar().register(web(2001, long1), new Owner(false, "alice"));
+    assertThat(shared.services())
+        .extracting(one -> one.service().port())
+        .contains(1, 2000, 2001)
+        .doesNotContain(size, size - 1);
+  }
+
+  /** As of an application that crashes and returns at another port each time. */
+  @Test
+  @Tag("slow")
+  void theOldestFailedServiceGivesWayToANewOne() {
+    for (int i = 0; i < 1000; i++) {
+      services.registrar().register(web(1000 + i, ttl("ttl" + i, TTL, Duration.ZERO)));
+      assertThat(services.registrar().report("ttl" + i, i < 2 ? CRITICAL : PASSING, "")).isTrue();
+      clock.advance(Duration.ofSeconds(1));
+    }
+    services.registrar().register(web(2000));
+    services.registrar().register(web(2001));
+    assertThat(services.services())
+        .hasSize(1000)
+        .extracting(one -> one.service().port())
+        .doesNotContain(1000, 1001)
+        .contains(1002, 2000, 2001);
+    assertThatThrownBy(() -> services.registrar().register(web(2002)))
+        .hasMessageContaining("1000 services");
+  }
+
+  /** As of previews that were drained before they were removed. */
+  @Test
+  void forgetsDrainsOfServicesThatHaveEnded() {
+    services.adopt(EMPTY);
+    services.registrar().register(web(80));
+    services.drainer().drain("shop/web");
+    for (int i = 0; i < 300; i++) {
+      clock.advance(Duration.ofSeconds(1));
+      services.drainer().drain("shop/preview" + i);
+    }
+    assertThat(only().drained()).isTrue();
+    services.adopt(EMPTY.with("svc", "shop/preview0:1,shop/preview299:1"));
+    assertThat(services.drainedWithoutChecks()).containsOnlyKeys("shop/preview299:1");
+  }
+
+  @Test
+  void keepsServicesOfTheSettingsFromTheApi() {
+    services.configure(List.of(service("a", "shop", 8080, true)));
+    assertThatThrownBy(() -> services.registrar().register(service("a", "shop", 8080, false)))
+        .hasMessageContaining("comes from the settings");
+    assertThatThrownBy(() -> services.registrar().deregister("a"))
+        .hasMessageContaining("remove it there");
+    services.configure(List.of());
+    assertThat(services.services()).isEmpty();
+    assertThat(services.registrar().deregister("a")).isFalse();
+  }
+
+  @Test
+  void aServiceOfTheSettingsReplacesTheSameOneOfTheApi() {
+    services.registrar().register(service("api", "shop", 8080, false, http(1)));
+    services.configure(List.of(service("settings", "", 8080, true, http(2))));
+    services.adopt(EMPTY);
+    assertThat(only().service().configured()).isTrue();
+    // An application that also registers itself must still start, and report.
+    services
+        .registrar()
+        .register(service("api", "shop", 8080, false, ttl("report", TTL, Duration.ZERO)));
+    assertThat(services.registrar().report("report", CRITICAL, "")).isTrue();
+    assertThat(plan(EMPTY)).doesNotContainKey("down");
+    assertThat(services.planIn()).isEqualTo(WorkerThread.NEVER);
+    assertThat(only().service().configured()).isTrue();
+    services.configure(List.of());
+    assertThat(only().status()).isEqualTo(CRITICAL);
+    services.configure(List.of(service("settings", "", 8080, true, http(2))));
+    services.registrar().register(service("api", "shop", 8081, false, http(1)));
+    assertThat(services.services()).hasSize(2);
+  }
+
+  /** A container crashes, and the next one has another address. Its check has the same ID. */
+  @Test
+  void aReportIsThatOfTheNewestInstanceWithTheCheck() {
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+    services.registrar().register(web(8081, ttl("ttl", TTL, Duration.ZERO)));
+    services
+        .registrar()
+        .register(
+            new LocalService(
+                "api",
+                "shop",
+                "api",
+                1,
+                null,
+                List.of(),
+                Map.of(),
+                List.of(ttl("ttl", TTL, Duration.ZERO)),
+                false));
+    clock.advance(TTL);
+    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+    assertThat(services.start()).isEmpty();
+    assertThat(services.services())
+        .extracting(ServiceState::status)
+        .containsExactly(CRITICAL, PASSING, PASSING);
+  }
+
+  /** As by Ansible, which registers a service and its check one after the other. */
+  @Test
+  void aServiceThatRegistersAgainKeepsItsSeparateChecks(@TempDir Path folder) {
+    LocalServices first = open(folder);
+    first.registrar().register(web(8080, http(1)));
+    first.registrar().addCheck("web-8080", http(2), Owner.TRUSTED);
+    LocalServices second = open(folder);
+    second
+        .registrar()
+        .register(second.registrar().withSeparateChecks(web(8080, http(3)), Owner.TRUSTED));
+    assertThat(second.checks())
+        .extracting(one -> one.check().id())
+        .containsExactly("http3", "http2");
+    second.registrar().register(web(8080, http(3)));
+    assertThat(second.checks()).extracting(one -> one.check().id()).containsExactly("http3");
+  }
+
+  @Test
+  void aServiceThatWorksStaysInUseWhenItGetsAnotherCheck() {
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    services.registrar().addCheck("web-8080", ttl("early", TTL, Duration.ZERO), Owner.TRUSTED);
+    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+    assertThat(plan(EMPTY)).containsKey("starting");
+    assertThat(services.registrar().report("early", PASSING, "")).isTrue();
+    services.registrar().addCheck("web-8080", ttl("late", TTL, Duration.ZERO), Owner.TRUSTED);
+    services.registrar().register(web(8081));
+    services.registrar().addCheck("web-8081", ttl("only", TTL, Duration.ZERO), Owner.TRUSTED);
+    assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:8080,shop/web:8081");
+    assertThat(services.checks()).extracting(CheckState::status).contains(PENDING);
+    assertThat(services.registrar().report("late", CRITICAL, "")).isTrue();
+    assertThat(plan(EMPTY)).containsEntry("down", "shop/web:8080");
+  }
+
+  /** The tag is about the check that the service had before. */
+  @Test
+  void anotherCheckOfAServiceThatFailsHasNotFailedYet() {
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+    ServiceTags announced = services.next(EMPTY);
+    assertThat(services.registrar().report("ttl", CRITICAL, "")).isTrue();
+    assertThat(services.next(announced).all()).containsEntry("down", "shop/web:8080");
+    services.registrar().addCheck("web-8080", http(1), Owner.TRUSTED);
+    assertThat(services.checks()).extracting(CheckState::status).containsExactly(CRITICAL, PENDING);
+  }
+
+  /** Nomad, for example, registers a service, and then its checks one by one. */
+  @Test
+  void theFirstResultOfACheckThatIsAddedLaterCountsAtOnce() {
+    services.registrar().register(web(8080));
+    ServiceTags announced = services.next(EMPTY);
+    assertThat(announced.all()).containsEntry("svc", "shop/web:8080");
+    services.registrar().addCheck("web-8080", http(1), Owner.TRUSTED);
+    assertThat(services.next(announced)).isEqualTo(announced);
+    assertThat(run(CheckResult.of(CRITICAL, "refused"))).hasSize(1);
+    assertThat(services.next(announced).all()).containsEntry("down", "shop/web:8080");
+  }
+
+  @Test
+  void aFailedCheckOfTheNodeTakesAllServicesOutOfUse(@TempDir Path folder) {
+    ServiceTags present = EMPTY.with("svc", "shop/db:1");
+    LocalServices first = open(folder);
+    first.adopt(present);
+    first.registrar().register(web(8080));
+    first.registrar().addCheck("", ttl("disk", TTL, Duration.ofMinutes(1)), Owner.TRUSTED);
+    assertThat(first.next(present).all()).doesNotContainKey("down");
+    assertThat(first.registrar().report("disk", CRITICAL, "full")).isTrue();
+    ServiceTags down = first.next(present);
+    assertThat(down.all()).containsEntry("down", "shop/db:1,shop/web:8080");
+    assertThat(first.services())
+        .singleElement()
+        .matches(one -> one.reason().equals("the check disk of the node fails: full"));
+    clock.advance(Duration.ofHours(1));
+    assertThat(first.start()).isEmpty();
+    for (LocalServices node : List.of(first, open(folder))) {
+      assertThat(node.nodeChecks()).hasSize(1);
+      assertThat(node.services()).hasSize(1);
+      assertThat(node.registrar().report("disk", PASSING, "")).isTrue();
+      assertThat(node.next(down).all()).doesNotContainKey("down");
+    }
+    assertThat(first.registrar().removeCheck("disk", Owner.TRUSTED)).isTrue();
+    assertThat(first.registrar().removeCheck("disk", Owner.TRUSTED)).isFalse();
+    assertThat(first.nodeChecks()).isEmpty();
+  }
+
+  @Test
+  void aCheckOfTheNodeThatTheSettingsNameNoMoreEnds() {
+    services.registrar().register(web(8080));
+    services.configure(
+        List.of(LocalService.node(List.of(ttl("disk", TTL, Duration.ZERO)), Owner.OPERATOR)));
+    assertThat(services.registrar().report("disk", CRITICAL, "full")).isTrue();
+    assertThat(only().status()).isEqualTo(CRITICAL);
+    services.configure(List.of());
+    assertThat(services.nodeChecks()).isEmpty();
+    assertThat(only().status()).isEqualTo(PASSING);
+  }
+
+  /** Without a token, every local user can register it. */
+  @Test
+  void aCheckOfTheNodeWithoutATokenCountsForSuchServicesOnly() {
+    services.adopt(EMPTY);
+    services.registrar().register(web(80));
+    services.registrar().register(web(81), Owner.ANYBODY);
+    services.registrar().addCheck("", ttl("disk", TTL, Duration.ZERO), Owner.ANYBODY);
+    assertThat(services.registrar().report("disk", CRITICAL, "")).isTrue();
+    assertThat(plan(EMPTY)).containsEntry("down", "shop/web:81");
+  }
+
+  /** Configuration management may sort the products. */
+  @Test
+  void aServiceWithoutAProductStaysWhenAnotherOneBecomesTheFirst(@TempDir Path folder) {
+    LocalServices first = open(folder);
+    first.configure(List.of(configured(80)));
+    first.registrar().register(service("api", "", 81, false));
+    ServiceTags tags = first.next(EMPTY);
+    ServiceTags other = tags.with("products", "blog:shop");
+    for (LocalServices node : List.of(first, open(folder))) {
+      node.configure(List.of(configured(80)));
+      assertThat(node.next(other)).isEqualTo(other);
+      DrainRequest undrain = new DrainRequest("web", /* inUse= */ true, "", /* mustExist= */ true);
+      assertThat(node.drainer().apply(undrain).service()).isEqualTo("shop/web");
+      // It registers with another ID and address.
+      node.registrar().register(service("api2", "", 82, false));
+      assertThat(node.next(other).all())
+          .containsEntry("svc", "shop/web:80,shop/web:81,shop/web:82");
+      assertThat(node.registrar().deregister("api2")).isTrue();
+      assertThat(node.next(other).all()).containsEntry("svc", "shop/web:80,shop/web:81");
+    }
+    assertThat(first.next(tags.with("products", "blog")).all().get("svc")).contains("blog/web:80");
+  }
+
+  @Test
+  void keepsTheReasonOfADrain(@TempDir Path folder) {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80));
+    first.drainer().drain("shop/web:80", "disk\nswap");
+    LocalServices second = open(folder);
+    assertThat(second.services().get(0).reason()).endsWith("Z: disk swap");
+    assertThat(second.drainer().maintenance(web(80)).map(Listing.Check::notes).orElse(""))
+        .isEqualTo("disk swap");
+    second.drainer().undrain("shop/web:80");
+    second.drainer().drain("shop/web:80");
+    assertThat(open(folder).drainer().maintenance(web(80)).map(Listing.Check::notes).orElse(""))
+        .isEmpty();
+  }
+
+  @Test
+  void readsTheReasonOfADrainByAnotherProcess(@TempDir Path folder) {
+    LocalServices resident = open(folder);
+    resident.registrar().register(web(80));
+    open(folder).drainer().drain("shop/web:80", "by anna");
+    resident.refresh();
+    assertThat(resident.services().get(0).reason()).endsWith("Z: by anna");
+    open(folder).drainer().drain("shop/web:80", "new disk");
+    resident.refresh();
+    assertThat(resident.services().get(0).reason()).endsWith("Z: new disk");
+  }
+
+  /** Without a token, every local user could send the clients of the fleet elsewhere. */
+  @Test
+  void showsOthersOnlyTheAddressesOfTheServiceItself() {
+    LocalService service =
+        body(
+            """
+            {"Name": "web", "Port": 80, "Address": "web.lan", "TaggedAddresses": {
+             "a": {"Address": "web.lan", "Port": 1}, "b": {"Address": "10.0.0.1", "Port": 2},
+             "c": {"Address": "10.6.6.6", "Port": 3}, "d": {"Address": "other.lan", "Port": 4}}}""");
+    assertThat(service.metadata().taggedAddresses()).hasSize(4);
+    assertThat(service.withOwnAddresses(Addresses.parse("10.0.0.1")).metadata().taggedAddresses())
+        .containsOnlyKeys("a", "b");
+  }
+
+  /** It reads what it knows, and gets a check that is nearly the same for the rest. */
+  @Test
+  void anEarlierVersionFindsAllRegistrations(@TempDir Path folder) throws Exception {
+    LocalServices node = open(folder);
+    String check =
+        """
+        {"ID": "%s", "Name": "web", "Port": 80%s, "Tags": ["%s"], "EnableTagOverride": true,
+         "Check": {"Interval": "500ms", %s}}""";
+    node.registrar()
+        .register(
+            body(check.formatted("a", 1, "v1", "\"GRPC\": \"db:1/x\", \"GRPCUseTLS\": true")));
+    node.registrar().addCheck("", ttl("disk", Duration.ofDays(2), Duration.ZERO), Owner.TRUSTED);
+    node.registrar()
+        .register(
+            body(
+                check.formatted(
+                    "b",
+                    2,
+                    "x".repeat(600),
+                    "\"HTTP\": \"http://db/\", \"Header\": {\"A\": [\"b\"]}")));
+    List<LocalService> all = node.services().stream().map(ServiceState::service).toList();
+    assertThat(open(folder).services()).extracting(ServiceState::service).isEqualTo(all);
+
+    Path file = folder.resolve(".serf-handler/registrations.json");
+    JsonValue saved = JsonValue.parse(Files.readString(file));
+    assertThat(saved.asArray().elements())
+        .allSatisfy(
+            one -> {
+              JsonObject check1 = one.required("Checks").asArray().elements().get(0).asObject();
+              assertThat(check1.members()).containsKey("TCP").doesNotContainKeys("Header", "GRPC");
+              assertThat(check1.required("Interval").asLong()).isEqualTo(1_000_000_000L);
+              assertThat(one.required("Tags").compact()).isIn("[]", "[\"v1\"]");
+            });
+  }
+
+  /** 4ed53701 would drop the service, and 5235e92d all of them. */
+  @Test
+  void aKindOfCheckThatAVersionDoesNotKnowCostsNoService(@TempDir Path folder) throws Exception {
+    LocalService service =
+        body(
+            """
+            {"Name": "a", "Checks": [{"Interval": "1s", "TCP": "a:1"},
+                                     {"Interval": "1s", "UDP": "a:1"}]}""");
+    open(folder).registrar().register(service);
+    assertThat(open(folder).services()).extracting(ServiceState::service).containsExactly(service);
+    Path file = folder.resolve(".serf-handler/registrations.json");
+    JsonObject saved =
+        JsonValue.parse(Files.readString(file)).asArray().elements().get(0).asObject();
+    assertThat(saved.without("NewerChecks").compact()).contains("TCP").doesNotContain("UDP");
+
+    Files.writeString(file, Files.readString(file).replace("UDP", "Future"));
+    assertThat(open(folder).checks())
+        .extracting(state -> state.check().kind())
+        .containsExactly(CheckKind.TCP);
+  }
+
+  /** It would reject the whole file. */
+  @Test
+  void anEarlierVersionFindsNoUrlThatItRejects(@TempDir Path folder) throws Exception {
+    LocalService service =
+        body("{\"Name\": \"a\", \"Check\": {\"Interval\": \"1s\", \"HTTP\": \"http://a/?q={b}\"}}");
+    open(folder).registrar().register(service);
+    assertThat(open(folder).services()).extracting(ServiceState::service).containsExactly(service);
+    String file = Files.readString(folder.resolve(".serf-handler/registrations.json"));
+    JsonValue saved = JsonValue.parse(file).asArray().elements().get(0);
+    assertThat(saved.required("Checks").asArray().elements().get(0).required("HTTP").asText())
+        .isEqualTo("http://a/?q=%7Bb%7D");
+  }
+
+  private static LocalService body(String json) {
+    return RegistrationBody.of(json.getBytes(UTF_8)).service("shop", null);
+  }
+
+  @Test
+  void keepsTheStateOfChecksThatStay() {
+    services.configure(List.of(service("a", "shop", 8080, true, http(1))));
+    run(CheckResult.of(CRITICAL, "no"));
+    services.configure(List.of(service("a", "shop", 8081, true, http(1), http(2))));
+    assertThat(services.checks()).extracting(CheckState::status).containsExactly(CRITICAL, PENDING);
+  }
+
+  @Test
+  void failsAfterThreeFailuresAndReturnsAfterTwoSuccesses() {
+    services.registrar().register(web(8080, http(1)));
+    StringBuilder statuses = new StringBuilder();
+    for (char result : "+--+----+-++".toCharArray()) {
+      clock.advance(Duration.ofSeconds(1));
+      assertThat(run(CheckResult.of(result == '+' ? PASSING : CRITICAL, "a"))).hasSize(1);
+      statuses.append(only().status() == PASSING ? '+' : '-');
+    }
+    assertThat(statuses.toString()).isEqualTo("++++++-----+");
+  }
+
+  @Test
+  void countsTheFirstResultAtOnce() {
+    services.registrar().register(web(8080, http(1)));
+    assertThat(only().status()).isEqualTo(PENDING);
+    run(CheckResult.of(CRITICAL, "no\u0007"));
+    assertThat(only().status()).isEqualTo(CRITICAL);
+    assertThat(only().reason()).isEqualTo("no");
+  }
+
+  @Test
+  void keepsTheStateWhileACheckCannotRun() {
+    services.registrar().register(web(8080, http(1)));
+    run(CheckResult.of(PASSING, "200 OK"));
+    for (int i = 0; i < 5; i++) {
+      clock.advance(Duration.ofSeconds(1));
+      run(CheckResult.problem("too many open files"));
+    }
+    assertThat(only().status()).isEqualTo(PASSING);
+    assertThat(services.checks().get(0).problem()).isEqualTo("too many open files");
+    clock.advance(Duration.ofSeconds(1));
+    run(CheckResult.of(PASSING, "200 OK"));
+    assertThat(services.checks().get(0).problem()).isEmpty();
+  }
+
+  @Test
+  void aCheckThatHasNeverRunDoesNotPass() {
+    services.registrar().register(web(8080, http(1)));
+    assertThat(plan(EMPTY)).doesNotContainKey("svc");
+    run(CheckResult.problem("cannot start ok"));
+    assertThat(only().status()).isEqualTo(CRITICAL);
+    assertThat(only().reason()).isEqualTo("cannot start ok");
+    assertThat(new ServiceTags(plan(EMPTY)).services("shop/web:8080"))
+        .singleElement()
+        .matches(service -> service.down() && service.starting(), "down, and not for fail-open");
+    clock.advance(Duration.ofSeconds(1));
+    run(CheckResult.of(PASSING, "the first result applies at once"));
+    assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:8080").doesNotContainKey("down");
+  }
+
+  @ParameterizedTest
+  @EnumSource(HealthStatus.class)
+  void theReasonForOtherNodesIsMaskedInEveryStatus(HealthStatus status) {
+    ServiceState state =
+        new ServiceState(web(80), status, "slow dsn=Zq7", clock.instant(), /* drained= */ false);
+
+    assertThat(StateReport.downReason(state)).endsWith("slow dsn=***");
+  }
+
+  @Test
+  void spreadsTheFirstRunsAndKeepsThemApart() {
+    for (int i = 0; i < 20; i++) {
+      services.registrar().register(web(8000 + i, http(i)));
+    }
+    for (int i = 0; i < 3; i++) {
+      List<Integer> runs = new ArrayList<>();
+      for (int step = 0; step < 10; step++) {
+        runs.add(run(CheckResult.of(PASSING, "")).size());
+        clock.advance(Duration.ofMillis(100));
+      }
+      assertThat(runs).containsOnly(2);
+    }
+  }
+
+  @Test
+  void takesReportsOfTheServiceItselfAndFailsWithoutThem() {
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    assertThat(services.registrar().report("ttl", PASSING, "fine")).isTrue();
+    assertThat(services.registrar().report("other", PASSING, "")).isFalse();
+    clock.advance(TTL.minusSeconds(1));
+    assertThat(services.start()).isEmpty();
+    assertThat(only().status()).isEqualTo(PASSING);
+    clock.advance(Duration.ofSeconds(1));
+    assertThat(services.start()).isEmpty();
+    assertThat(only().status()).isEqualTo(CRITICAL);
+    assertThat(only().reason()).isEqualTo("no report for 30s");
+    assertThat(services.registrar().report("ttl", PASSING, "back")).isTrue();
+    assertThat(only().status()).isEqualTo(PASSING);
+    services.registrar().register(web(8081, http(1)));
+    assertThatThrownBy(() -> services.registrar().report("http1", PASSING, ""))
+        .hasMessageContaining("does not have associated TTL");
+  }
+
+  /** As of a virtual machine that moves to another host, with all its programs. */
+  @Test
+  void aPauseOfTheMachineIsNoMissingReport() {
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ofMinutes(1))));
+    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+    clock.advance(TTL.minusSeconds(1));
+    for (int i = 0; i < 3; i++) {
+      assertThat(services.remaining()).isPositive();
+      clock.advance(Duration.ofMinutes(5));
+      assertThat(services.start()).isEmpty();
+      assertThat(only().status()).isEqualTo(PASSING);
+    }
+    assertThat(services.remaining()).isEqualTo(TTL.toNanos());
+    clock.advance(TTL);
+    assertThat(services.start()).isEmpty();
+    assertThat(only().status()).isEqualTo(CRITICAL);
+    assertThat(services.remaining()).isEqualTo(TTL.toNanos());
+    clock.advance(Duration.ofMinutes(5));
+    assertThat(services.start()).isEmpty();
+    assertThat(services.services()).hasSize(1);
+  }
+
+  /** A slow start takes longer than a short TTL. */
+  @Test
+  void awaitsReportsOnlyWhenTheyCanArrive(@TempDir Path folder) {
+    LocalServices first = open(folder);
+    first.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    assertThat(first.registrar().report("ttl", PASSING, "")).isTrue();
+    LocalServices next = open(folder);
+    next.adopt(new ServiceTags(Map.of("products", "shop", "svc", "shop/web:8080")));
+    clock.advance(TTL.plusSeconds(20));
+    assertThat(next.start()).isEmpty();
+    assertThat(next.services().get(0).status()).isEqualTo(PASSING);
+    next.registrar().takeReports();
+    clock.advance(TTL.minusSeconds(1));
+    assertThat(next.start()).isEmpty();
+    assertThat(next.services().get(0).status()).isEqualTo(PASSING);
+    clock.advance(Duration.ofSeconds(1));
+    assertThat(next.start()).isEmpty();
+    assertThat(next.services().get(0).status()).isEqualTo(CRITICAL);
+  }
+
+  @Test
+  void deregistersServicesThatFailForTooLong() {
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ofMinutes(1))));
+    services.configure(
+        List.of(service("a", "shop", 9, true, ttl("other", TTL, Duration.ofMinutes(1)))));
+    clock.advance(TTL);
+    assertThat(services.start()).isEmpty();
+    for (int i = 0; i < 2; i++) {
+      assertThat(services.remaining()).isEqualTo(TTL.toNanos());
+      clock.advance(TTL);
+      assertThat(services.start()).isEmpty();
+    }
+    assertThat(services.services()).singleElement().matches(one -> one.service().configured());
+  }
+
+  @Test
+  void announcesAServiceAfterItsFirstResult() {
+    services.configure(List.of(service("a", "", 8080, true, http(1))));
+    services.adopt(EMPTY);
+    assertThat(plan(EMPTY)).isEqualTo(EMPTY.all());
+    run(CheckResult.of(PASSING, "200 OK"));
+    assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:8080").doesNotContainKey("down");
+  }
+
+  @Test
+  void givesTheReasonWhyAServiceIsNotAnnounced() {
+    services.configure(List.of(service("a", "", 8080, true)));
+    services.registrar().register(service("b", "shop", 8081, false));
+    assertThat(services.services())
+        .extracting(ServiceState::reason)
+        .containsExactly("not announced: this node has no product", "");
+    ServiceTags full = EMPTY.with("large", "x".repeat(460));
+    services.adopt(full);
+    assertThat(plan(full)).containsEntry("svc", "shop/web:8080");
+    assertThat(services.services())
+        .extracting(ServiceState::reason)
+        .containsExactly("", "not announced: no space is left in the tags of this node");
+  }
+
+  /** A crashed application leaves its registration, and has another port after its restart. */
+  @Test
+  void aWorkingServiceReplacesFailedOnesIfThereIsNoSpace() {
+    ServiceTags tags = EMPTY;
+    for (int port = 10_000; port < 10_030; port++) {
+      services.registrar().register(web(port, ttl("ttl" + port, TTL, Duration.ZERO)));
+      assertThat(services.registrar().report("ttl" + port, PASSING, "")).isTrue();
+      tags = services.next(tags);
+      assertThat(tags.services("shop/web:" + port)).noneMatch(ServiceRegistration::down).hasSize(1);
+      assertThat(services.registrar().report("ttl" + port, CRITICAL, "")).isTrue();
+      tags = services.next(tags);
+    }
+    assertThat(services.next(tags)).isEqualTo(tags);
+  }
+
+  /** Serf keeps the tags of its old configuration until its next start. */
+  @Test
+  void aServiceOfTheSettingsThatMovesIsWithdrawnAtItsOldPort() {
+    ServiceTags present = EMPTY.with("svc", "shop/web:80,shop/web:90");
+    services.configure(List.of(configured(80)));
+    assertThat(services.next(present)).isEqualTo(present);
+    services.configure(List.of(configured(81)));
+    ServiceTags moved = services.next(present);
+    assertThat(moved.all()).containsEntry("svc", "shop/web:90,shop/web:81");
+    services.configure(List.of());
+    assertThat(services.next(moved).entries("svc")).containsExactly("shop/web:90");
+  }
+
+  /** Otherwise a service would vanish with its checks. */
+  @Test
+  void keepsAServiceOfOthersThatTheSettingsNameNoMore() {
+    ServiceTags present = EMPTY.with("svc", "shop/web:80");
+    services.configure(List.of(configured(80)));
+    services.adopt(present);
+    services.configure(List.of());
+    assertThat(services.next(present)).isEqualTo(present);
+  }
+
+  /** Serf forgets tags that were set at run time when it restarts. */
+  @Test
+  void restoresLostProducts(@TempDir Path folder) {
+    open(folder).adopt(EMPTY.with("products", "shop:crm"));
+    LocalServices restarted = open(folder);
+    restarted.configure(List.of(configured(80), service("pay", "billing", 90, true)));
+    assertThat(restarted.next(new ServiceTags(Map.of())).all())
+        .isEqualTo(Map.of("products", "shop:crm:billing", "svc", "shop/web:80,billing/web:90"));
+  }
+
+  /** For example after a product was renamed in the settings. */
+  @Test
+  void aProductWithoutServicesLeavesTheTagsWhenTheSettingsAreReadAgain() {
+    ServiceTags empty = new ServiceTags(Map.of());
+    services.configure(List.of(service("web", "shop", 80, true)));
+    ServiceTags old = services.next(empty);
+    assertThat(old.all()).containsEntry("products", "shop");
+    services.configure(List.of(service("web", "store", 80, true)));
+    ServiceTags renamed = services.next(old);
+    assertThat(renamed.all()).isEqualTo(Map.of("products", "store", "svc", "store/web:80"));
+    assertThat(services.next(renamed)).isEqualTo(renamed);
+  }
+
+  /** An application that restarts may need the configuration of its product. */
+  @Test
+  void theProductOfADeregisteredServiceStays() {
+    services.configure(List.of());
+    services.registrar().register(service("pay", "billing", 80, false));
+    ServiceTags tags = services.next(EMPTY);
+    services.configure(List.of());
+    assertThat(services.plan(tags).tags()).isEqualTo(tags);
+    assertThat(services.registrar().deregister("pay")).isTrue();
+    assertThat(services.next(tags).all()).containsEntry("products", "shop:billing");
+  }
+
+  private static LocalService configured(int port) {
+    return LocalService.configured("", "web", port, null, List.of(), Map.of(), List.of());
+  }
+
+  /** Also if serf-handler was restarted, and not reloaded, for the new settings. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theDrainOfAPortFollowsAServiceOfTheSettings(boolean isRestarted, @TempDir Path folder) {
+    LocalServices node = open(folder);
+    node.configure(List.of(configured(80), configured(90)));
+    ServiceTags before = node.next(EMPTY);
+    node.drainer().drain("shop/web:80", "disk");
+    ServiceTags drained = node.next(before);
+    assertThat(drained.all()).containsEntry("down", "shop/web:80");
+    node = isRestarted ? open(folder) : node;
+    node.configure(List.of(configured(81), configured(90)));
+    assertThat(node.next(drained).all())
+        .containsEntry("svc", "shop/web:90,shop/web:81")
+        .containsEntry("down", "shop/web:81");
+    assertThat(node.drainer().maintenance(configured(81)).map(Listing.Check::notes).orElse(""))
+        .isEqualTo("disk");
+  }
+
+  /** A sidecar registers beside its service, and must not get requests while that fails. */
+  @Test
+  void anAliasFollowsTheServiceThatItNames(@TempDir Path folder) {
+    LocalServices node = open(folder);
+    node.adopt(EMPTY);
+    node.registrar()
+        .register(
+            body(
+                """
+            {"Name": "proxy", "Port": 81, "Check": {"AliasService": "web"}}"""));
+    assertThat(aliasOf(node)).isEqualTo("CRITICAL this node has no service with the ID web");
+    node.registrar().register(service("web", "shop", 80, false, ttl("ttl", TTL, Duration.ZERO)));
+    assertThat(node.registrar().report("ttl", PASSING, "")).isTrue();
+    assertThat(aliasOf(node)).isEqualTo("PASSING ");
+    assertThat(node.registrar().report("ttl", CRITICAL, "no disk")).isTrue();
+    assertThat(aliasOf(node)).isEqualTo("CRITICAL web: no disk");
+    assertThat(open(folder).service("proxy"))
+        .map(ServiceState::service)
+        .isEqualTo(node.service("proxy").map(ServiceState::service));
+    assertThat(node.registrar().report("ttl", PASSING, "")).isTrue();
+    node.drainer().drain("shop/web");
+    assertThat(aliasOf(node)).isEqualTo("CRITICAL web is drained");
+    node.drainer().undrain("shop/web");
+    assertThat(aliasOf(node)).isEqualTo("PASSING ");
+  }
+
+  /** Each deployment drains the service, which is no failure of its sidecar either. */
+  @Test
+  void anAliasReturnsAtOnceAfterEachOfManyDeployments(@TempDir Path folder) {
+    LocalServices node = open(folder);
+    node.registrar().register(service("web", "shop", 80, false));
+    String json = "{'Name': '%s', 'Port': %s, 'Check': {'AliasService': '%s'}}".replace('\'', '"');
+    node.registrar().register(body(json.formatted("proxy", 81, "web")));
+    node.registrar().register(body(json.formatted("log", 82, "proxy")));
+    for (int i = 0; i < 3; i++) {
+      node.drainer().drain("shop/web");
+      assertThat(tagsAfter(node, Duration.ofSeconds(1)))
+          .containsEntry("down", "shop/web:80,shop/proxy:81,shop/log:82");
+      node.drainer().undrain("shop/web");
+      assertThat(tagsAfter(node, Duration.ofSeconds(1))).doesNotContainKey("down");
+    }
+  }
+
+  /** Lets aliases follow their services, and returns the tags as the monitor sets them. */
+  private Map<String, String> tagsAfter(LocalServices node, Duration time) {
+    clock.advance(time);
+    assertThat(node.start()).isEmpty();
+    assertThat(node.start()).isEmpty(); // An alias can follow an alias.
+    return node.plan(EMPTY).tags().all();
+  }
+
+  private static String aliasOf(LocalServices node) {
+    assertThat(node.start()).isEmpty();
+    ServiceState state = node.service("proxy").orElseThrow();
+    return state.status() + " " + state.reason();
+  }
+
+  /** Else none of them would ever work. */
+  @Test
+  void aliasesOfEachOtherFollowTheOtherChecks() {
+    String json = "{'ID': '%s', 'Name': '%s', 'Port': 80, 'Checks': [{'AliasService': '%s'}%s]}";
+    services.registrar().register(body(json.formatted("a", "a", "b", "").replace('\'', '"')));
+    services
+        .registrar()
+        .register(body(json.formatted("b", "b", "a", ", {'TTL': '9s'}").replace('\'', '"')));
+    assertThat(services.registrar().report("service:b:2", PASSING, "")).isTrue();
+    assertThat(services.start()).isEmpty();
+    assertThat(services.start()).isEmpty();
+    assertThat(services.services()).extracting(ServiceState::status).containsOnly(PASSING);
+  }
+
+  /** Consul's manual shows an alias as a check of the node. */
+  @Test
+  void theNodeCanFollowAService() {
+    services.registrar().register(web(80, ttl("ttl", TTL, Duration.ZERO)));
+    services.registrar().register(web(81));
+    services
+        .registrar()
+        .addCheck("", Services.check("alias", CheckKind.ALIAS, "web-80"), Owner.TRUSTED);
+    for (HealthStatus status : List.of(CRITICAL, PASSING)) {
+      assertThat(services.registrar().report("ttl", status, "")).isTrue();
+      assertThat(services.start()).isEmpty();
+      assertThat(services.services()).extracting(ServiceState::status).containsOnly(status);
+    }
+  }
+
+  /** Else a local user could bring back what the operator has drained. */
+  @Test
+  void doesNotMoveTheDrainOfAServiceThatOthersAnnounce() {
+    services.adopt(EMPTY.with("products", "shop").with("svc", "shop/web:80"));
+    services.drainer().drain("shop/web:80");
+    services.registrar().register(service("mine", "shop", 80, false), Owner.ANYBODY);
+    services.registrar().register(service("mine", "shop", 81, false), Owner.ANYBODY);
+    assertThat(services.drainedWithoutChecks()).containsOnlyKeys("shop/web:80");
+  }
+
+  /** Otherwise the application fails its checks, and still gets requests, without a word. */
+  @Test
+  void namesChecksThatTheSettingsReplaceByNone() {
+    services.adopt(EMPTY.with("products", "shop"));
+    services.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)));
+    services.registrar().register(web(81, ttl("b", TTL, Duration.ZERO)));
+    assertThat(services.withoutTheirChecks()).isEmpty();
+    services.configure(List.of(configured(80)));
+    assertThat(services.withoutTheirChecks()).singleElement().asString().endsWith("web:80");
+    services.configure(List.of(web(80, ttl("c", TTL, Duration.ZERO)).asConfigured()));
+    assertThat(services.withoutTheirChecks()).isEmpty();
+  }
+
+  /** The status file would name them for ever, and {@code tags remove} reject them. */
+  @Test
+  void isNotIdleWhileTheStatusFileNamesOldServices(@TempDir Path folder) throws Exception {
+    assertThat(open(folder).isIdle()).isTrue();
+    services.configure(List.of(configured(80)));
+    Path file = Files.createDirectories(folder.resolve(".serf-handler")).resolve("checks.json");
+    Files.writeString(file, services.status(/* hasValues= */ false));
+    assertThat(open(folder).isIdle()).isFalse();
+    Files.writeString(file, create().status(/* hasValues= */ false));
+    assertThat(open(folder).isIdle()).isTrue();
+  }
+
+  @Test
+  void keepsAnnouncedStatesAtTheStart() {
+    ServiceTags present =
+        new ServiceTags(
+            Map.of("products", "shop", "svc", "shop/web:8080,shop/web:8081", "down", "shop/web"));
+    services.adopt(present);
+    services.registrar().register(web(8080, http(1)));
+    assertThat(only().status()).isEqualTo(CRITICAL);
+    assertThat(plan(present)).isEqualTo(present.all());
+    services.drainer().drain("web:8081");
+    services.registrar().register(web(8081, http(2)));
+    assertThat(services.services().get(1).status()).isEqualTo(PASSING);
+  }
+
+  @Test
+  void aCheckWithoutAResultDoesNotTakeTheStateThatAnotherOneCaused() {
+    services.adopt(EMPTY);
+    services.registrar().register(web(8080, http(1), http(2)));
+    services.adopt(
+        new ServiceTags(Map.of("products", "shop", "svc", "shop/web:8080", "down", "shop/web")));
+    assertThat(services.checks()).extracting(CheckState::status).containsOnly(PENDING);
+  }
+
+  @Test
+  void keepsTheTimesOfAnnouncedStatesAcrossRestarts(@TempDir Path folder) throws Exception {
+    LocalServices first = open(folder);
+    first.registrar().register(web(8080, http(1)));
+    first.registrar().register(web(8081, http(2)));
+    first.registrar().register(web(8082));
+    finish(first, PASSING);
+    clock.advance(Duration.ofMinutes(1));
+    first.start().forEach(check -> first.finish(check, CheckResult.of(CRITICAL, "no")));
+    List<Instant> times = first.services().stream().map(ServiceState::since).toList();
+    ServiceTags announced = first.plan(EMPTY).tags();
+    Files.writeString(
+        folder.resolve(".serf-handler/checks.json"), first.status(/* hasValues= */ false));
+
+    clock.advance(Duration.ofHours(1));
+    LocalServices second = open(folder);
+    second.adopt(announced);
+    assertThat(second.services()).extracting(ServiceState::since).isEqualTo(times);
+  }
+
+  /** Saves what a process knows, and returns the next one, which has read these tags. */
+  private LocalServices restarted(LocalServices first, ServiceTags tags, Path folder)
+      throws IOException {
+    return restarted(first, tags, folder, Duration.ZERO);
+  }
+
+  private LocalServices restarted(LocalServices first, ServiceTags tags, Path folder, Duration away)
+      throws IOException {
+    Files.writeString(folder.resolve(".serf-handler/checks.json"), first.lastStatus());
+    clock.advance(away);
+    LocalServices second = open(folder);
+    second.adopt(tags);
+    return second;
+  }
+
+  private static List<String> results(LocalServices node) {
+    return node.checks().stream()
+        .map(check -> check.check().id() + " " + check.status() + " " + check.output())
+        .toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PASSING, WARNING", "CRITICAL, PASSING", "WARNING, CRITICAL"})
+  void keepsWhatWasReportedForEachCheckAcrossARestart(
+      HealthStatus one, HealthStatus other, @TempDir Path folder) throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO), ttl("b", TTL, Duration.ZERO)));
+    assertThat(first.registrar().report("a", one, "first")).isTrue();
+    assertThat(first.registrar().report("b", other, "second")).isTrue();
+    ServiceTags announced = first.next(EMPTY);
+    LocalServices second = restarted(first, announced, folder);
+    assertThat(results(second)).containsExactly("a " + one + " first", "b " + other + " second");
+    assertThat(second.next(announced)).isEqualTo(announced);
+  }
+
+  @Test
+  void aFailureInMaintenanceCountsAfterARestart(@TempDir Path folder) throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)));
+    assertThat(first.registrar().report("a", PASSING, "")).isTrue();
+    ServiceTags working = first.next(EMPTY);
+    first.drainer().drain("shop/web");
+    assertThat(first.registrar().report("a", CRITICAL, "no database")).isTrue();
+    ServiceTags drained = first.next(working);
+    LocalServices second = restarted(first, drained, folder);
+    second.drainer().undrain("shop/web");
+    assertThat(second.next(drained).inUse()).isEmpty();
+    assertThat(second.services().get(0).reason()).isEqualTo("no database");
+  }
+
+  @Test
+  void aFailureOfTheNodeCountsAfterARestart(@TempDir Path folder) throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80));
+    first.registrar().register(web(81, ttl("a", TTL, Duration.ZERO)));
+    first.registrar().addCheck("", ttl("disk", TTL, Duration.ZERO), Owner.TRUSTED);
+    assertThat(first.registrar().report("a", PASSING, "")).isTrue();
+    ServiceTags working = first.next(EMPTY);
+    assertThat(first.registrar().report("disk", CRITICAL, "full")).isTrue();
+    ServiceTags failed = first.next(working);
+    LocalServices second = restarted(first, failed, folder);
+    assertThat(second.next(failed).inUse()).isEmpty();
+    assertThat(second.registrar().report("disk", PASSING, "")).isTrue();
+    assertThat(second.next(failed).inUse()).hasSize(2);
+  }
+
+  /** The check may have been corrected meanwhile, but it has to run to show that. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aFailedCheckOfTheNodeCountsUntilItHasRunAgain(boolean canRun, @TempDir Path folder)
+      throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80));
+    ServiceTags working = first.next(EMPTY);
+    first.registrar().addCheck("", http(1), Owner.TRUSTED);
+    finish(first, CRITICAL);
+    ServiceTags failed = first.next(working);
+    assertThat(failed.inUse()).isEmpty();
+    LocalServices second = restarted(first, failed, folder);
+    assertThat(second.next(failed).inUse()).isEmpty();
+    CheckResult result = canRun ? CheckResult.of(PASSING, "") : CheckResult.problem("no such host");
+    second.start().forEach(check -> second.finish(check, result));
+    assertThat(second.next(failed).inUse()).hasSize(canRun ? 1 : 0);
+  }
+
+  /** It would be deregistered in the end, or stay out of use after the node's check is removed. */
+  @Test
+  void aFailureOfTheNodeIsNoneOfItsServicesAfterARestart(@TempDir Path folder) throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80, http(1), ttl("a", TTL, Duration.ZERO)));
+    finish(first, PASSING);
+    assertThat(first.registrar().report("a", PASSING, "")).isTrue();
+    ServiceTags working = first.next(EMPTY);
+    first.registrar().addCheck("", ttl("disk", TTL, Duration.ZERO), Owner.TRUSTED);
+    assertThat(first.registrar().report("disk", CRITICAL, "full")).isTrue();
+    ServiceTags failed = first.next(working);
+    Files.delete(folder.resolve(".serf-handler/node-checks.json"));
+    LocalServices second = restarted(first, failed, folder);
+    assertThat(second.checks()).extracting(CheckState::status).containsExactly(PASSING, PASSING);
+    assertThat(second.next(failed).inUse()).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PASSING, 20, PASSING", "PASSING, 40, PENDING", "CRITICAL, 40, CRITICAL"})
+  void aReportCountsWithinItsTtlIfSerfHasRestartedAsWell(
+      HealthStatus reported, int seconds, HealthStatus next, @TempDir Path folder)
+      throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO), http(1)));
+    finish(first, PASSING);
+    assertThat(first.registrar().report("a", reported, "")).isTrue();
+    assertThat(first.next(EMPTY).entries("svc")).hasSize(1);
+    LocalServices second = restarted(first, EMPTY, folder, Duration.ofSeconds(seconds));
+    assertThat(second.checks()).extracting(CheckState::status).containsExactly(next, PENDING);
+  }
+
+  /** The disk was full, or the process was killed before it wrote. */
+  @Test
+  void anOldSuccessInTheFileBringsNoFailedServiceBack(@TempDir Path folder) throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(80, http(1)));
+    finish(first, PASSING);
+    ServiceTags failed = first.next(EMPTY).with("down", "shop/web:80");
+    assertThat(restarted(first, failed, folder).next(failed).inUse()).isEmpty();
+  }
+
+  /** Serf may have kept the tags, but nobody knows whether the service has started again. */
+  @Test
+  void awaitsTheFirstResultAfterAStartOfTheMachine(@TempDir Path folder) throws Exception {
+    LocalServices first = open(folder);
+    first.registrar().register(web(8080, http(1)));
+    finish(first, PASSING);
+    ServiceTags announced = first.next(EMPTY);
+    String status = first.status(/* hasValues= */ false);
+    for (boolean hasRebooted : new boolean[] {false, true}) {
+      String saved = hasRebooted ? status.replaceFirst("(\"boot\": \")", "$1other") : status;
+      Files.writeString(folder.resolve(".serf-handler/checks.json"), saved);
+      LocalServices second = open(folder);
+      second.adopt(announced);
+      assertThat(second.plan(announced).tags().entries("svc").isEmpty()).isEqualTo(hasRebooted);
+      second.start().forEach(check -> second.finish(check, CheckResult.of(CRITICAL, "no")));
+      assertThat(second.plan(announced).tags().all().containsKey("down")).isEqualTo(hasRebooted);
+    }
+  }
+
+  /** The status of the registration was true only at that time. */
+  @ParameterizedTest
+  @EnumSource(names = {"PASSING", "CRITICAL"})
+  void keepsTheAnnouncedStateOfARegistrationWithAStatus(HealthStatus last, @TempDir Path folder) {
+    HealthStatus registered = last == PASSING ? CRITICAL : PASSING;
+    String body =
+        "{\"Name\":\"web\",\"Port\":8080,\"Check\":{\"TTL\":\"30s\",\"Status\":\"%s\"}}"
+            .formatted(registered.word());
+    LocalServices first = open(folder);
+    first.registrar().register(RegistrationBody.of(body.getBytes(UTF_8)).service("shop", null));
+    assertThat(first.services().get(0).status()).isEqualTo(registered);
+    assertThat(first.registrar().report("service:web", last, "")).isTrue();
+
+    LocalServices second = open(folder);
+    second.adopt(first.plan(EMPTY).tags());
+    assertThat(second.services().get(0).status()).isEqualTo(last);
+  }
+
+  @Test
+  void readsTimesBesideADrainedServiceWithoutChecks(@TempDir Path folder) throws Exception {
+    Files.createDirectories(folder.resolve(".serf-handler"));
+    Files.writeString(
+        folder.resolve(".serf-handler/checks.json"),
+        """
+        {"services": [
+         {"id": "shop/jobs:9", "status": "passing", "since": "", "checks": []},
+         {"id": "web", "status": "critical", "since": "2026-12-21T18:00:00Z", "checks": []}]}
+        """);
+    assertThat(SavedStates.read(new FileStore(clock, notice -> {}), folder).times())
+        .containsOnlyKeys(SavedStates.key("web", "critical"));
+  }
+
+  @Test
+  void aRegisteredServiceReturnsAtOnceHoweverOftenItFails() {
+    services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    for (int i = 0; i < 3; i++) {
+      assertThat(services.registrar().report("ttl", CRITICAL, "")).isTrue();
+      assertThat(plan(EMPTY)).containsKey("down");
+      assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+      assertThat(plan(EMPTY)).doesNotContainKey("down");
+    }
+  }
+
+  @Test
+  void aServiceThatRegistersAgainAfterItsEndHasNotStarted(@TempDir Path folder) {
+    try (ToldServices told = new ToldServices(services, folder)) {
+      for (CheckSpec check : List.of(ttl("ttl", TTL, Duration.ZERO), http(1))) {
+        services.registrar().register(web(80));
+        ServiceTags announced = services.next(EMPTY);
+        assertThat(services.registrar().deregister("web-80")).isTrue();
+        services.registrar().register(web(80, check));
+        boolean unused = services.hasNews();
+        assertThat(told.all()).singleElement().matches(ServiceRegistration::starting);
+        assertThat(services.next(announced).inUse()).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void aTtlCheckThatRegistersAgainKeepsItsStatus() {
+    services.registrar().register(web(80, ttl("ttl", TTL, Duration.ZERO)));
+    assertThat(only().reason()).isEqualTo("no report yet");
+    assertThat(services.registrar().report("ttl", HealthStatus.WARNING, "slow")).isTrue();
+    services.registrar().register(web(80, ttl("ttl", Duration.ofHours(2), Duration.ZERO)));
+    assertThat(only().reason()).isEqualTo("slow");
+  }
+
+  @Test
+  void othersKnowIdNameAndChecksButOnlyALegalNameIsInTheTags(@TempDir Path folder) {
+    LocalServices first = open(folder);
+    first
+        .registrar()
+        .register(
+            body(
+                "{'Name':'a;b `c`/ä','ID':'x y','Port':80,'Check':{'TTL':'9s','Status':'passing'}}"
+                    .replace('\'', '"')));
+    LocalServices node = open(folder);
+    assertThat(node.registrar().report("service:x y", HealthStatus.WARNING, "slow")).isTrue();
+    try (ToldServices told = new ToldServices(node, folder)) {
+      assertThat(node.next(EMPTY).all().get("svc")).matches("shop/a-b-c-[0-9a-f]{10}:80");
+      Listing.Entry entry = told.all().get(0).metadata().listing().entries().get(0);
+      assertThat(List.of(entry.id(), entry.name())).containsExactly("x y", "a;b `c`/ä");
+      assertThat(entry.checks()).extracting(Listing.Check::output).containsExactly("slow");
+    }
+  }
+
+  @Test
+  void workersWithoutAPortKeepTheirOwnTags(@TempDir Path folder) {
+    try (ToldServices told = new ToldServices(services, folder)) {
+      for (String id : List.of("a", "b")) {
+        services
+            .registrar()
+            .register(
+                new LocalService(
+                    id, "shop", "job", 0, null, List.of(id), Map.of(), List.of(), false));
+      }
+      assertThat(plan(EMPTY)).containsEntry("svc", "shop/job");
+      assertThat(told.all().get(0).metadata().listing().entries())
+          .extracting(one -> one.labels().tags())
+          .containsExactly(List.of("a"), List.of("b"));
+    }
+  }
+
+  @Test
+  void onlyTheMaintenanceOfTheApiCountsForTheLastInstances(@TempDir Path folder) {
+    try (ToldServices told = new ToldServices(services, folder)) {
+      ServiceTags present = EMPTY.with("svc", "shop/db:1");
+      services.registrar().register(web(80));
+      for (Owner by : List.of(Owner.OPERATOR, Owner.TRUSTED)) {
+        services.drainer().drain(LocalServices.ALL, "", by);
+        present = services.next(present);
+        assertThat(told.all())
+            .hasSize(2)
+            .allMatch(one -> one.down() && one.isInMaintenance() == by.equals(Owner.TRUSTED));
+        services.drainer().undrain(LocalServices.ALL);
+      }
+    }
+  }
+
+  @Test
+  void announcesAServiceWhenItsHostNameHasAnAddress(@TempDir Path folder) {
+    open(folder)
+        .registrar()
+        .register(body("{\"Name\":\"db\",\"Port\":1,\"Address\":\"db.example\"}").unresolved());
+    LocalServices node = open(folder);
+    assertThat(node.next(EMPTY).all()).doesNotContainKey("svc");
+    node.registrar().move("db", "db.example", null, moved -> true);
+    assertThat(node.next(EMPTY).all()).containsEntry("svc", "shop/db:1");
+  }
+
+  @Test
+  void delaysTheReturnOfAServiceOfTheSettingsThatFlaps() {
+    services.configure(
+        List.of(
+            service("web", "shop", 8080, true, ttl("ttl", Duration.ofHours(1), Duration.ZERO))));
+    List<Long> delays = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      assertThat(services.registrar().report("ttl", CRITICAL, "")).isTrue();
+      assertThat(plan(EMPTY)).containsEntry("down", "shop/web:8080");
+      assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+      boolean isUp = !plan(EMPTY).containsKey("down");
+      delays.add(isUp ? 0 : Duration.ofNanos(services.planIn()).toSeconds());
+      clock.advance(Duration.ofSeconds(delays.get(i)));
+      assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:8080").doesNotContainKey("down");
+    }
+    assertThat(delays).containsExactly(0L, 10L, 20L, 40L, 80L, 160L, 300L, 300L);
+    clock.advance(Duration.ofMinutes(10));
+    assertThat(services.registrar().report("ttl", CRITICAL, "")).isTrue();
+    assertThat(plan(EMPTY)).containsKey("down");
+    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
+    assertThat(plan(EMPTY)).doesNotContainKey("down");
+  }
+
+  /** Each deployment stops the service for some seconds, before or after the end of the drain. */
+  @ParameterizedTest
+  @CsvSource({"5, 0", "0, 5", "4, 4"})
+  void returnsAtOnceAfterEachOfManyDeployments(int before, int after, @TempDir Path folder) {
+    LocalServices resident = open(folder);
+    LocalServices command = open(folder);
+    resident.registrar().register(web(8080, http(1)));
+    finish(resident, PASSING);
+    for (int i = 0; i < 5; i++) {
+      command.drainer().drain("shop/web");
+      resident.refresh();
+      runEachSecond(resident, CRITICAL, before);
+      command.drainer().undrain("shop/web");
+      resident.refresh();
+      runEachSecond(resident, CRITICAL, after);
+      runEachSecond(resident, PASSING, CheckSpec.DEFAULT_RISE);
+      assertThat(resident.plan(EMPTY).tags().all()).as("deployment " + i).doesNotContainKey("down");
+      assertThat(resident.planIn()).isEqualTo(WorkerThread.NEVER);
+    }
+    // The drains are no failures, after which the return takes longer.
+    runEachSecond(resident, CRITICAL, CheckSpec.DEFAULT_FALL);
+    runEachSecond(resident, PASSING, CheckSpec.DEFAULT_RISE);
+    assertThat(resident.plan(EMPTY).tags().all()).doesNotContainKey("down");
+  }
+
+  /** Runs the only check, and plans the tags after each run as the monitor does. */
+  private void runEachSecond(LocalServices resident, HealthStatus status, int times) {
+    for (int i = 0; i < times; i++) {
+      clock.advance(Duration.ofSeconds(1));
+      finish(resident, status);
+      TagPlan unused = resident.plan(EMPTY);
+    }
+  }
+
+  @Test
+  void drainsOneServiceOrAll() {
+    services.adopt(EMPTY);
+    services.registrar().register(web(8080));
+    clock.advance(Duration.ofSeconds(5));
+    services.drainer().drain("web:8080");
+    assertThat(only().drained()).isTrue();
+    assertThat(only().reason()).isEqualTo("drained since " + only().since());
+    assertThat(plan(EMPTY)).containsEntry("down", "shop/web:8080");
+    services.drainer().undrain("shop/web");
+    assertThat(only().drained()).isFalse();
+    services.drainer().drain(LocalServices.ALL);
+    assertThat(only().drained()).isTrue();
+    services.drainer().undrain(LocalServices.ALL);
+    assertThat(only().drained()).isFalse();
+  }
+
+  @Test
+  void drainsAServiceWithItsOwnAddress() {
+    services.adopt(EMPTY);
+    services
+        .registrar()
+        .register(
+            new LocalService(
+                "web",
+                "shop",
+                "web",
+                8080,
+                Addresses.parse("10.9.0.1"),
+                List.of(),
+                Map.of(),
+                List.of(),
+                false));
+    services.drainer().drain("shop/web:10.9.0.1:8080");
+    assertThat(only().drained()).isTrue();
+    assertThat(plan(EMPTY)).containsEntry("down", "shop/web:10.9.0.1:8080");
+  }
+
+  @Test
+  void endingTheDrainOfAllKeepsThoseOfSingleServices() {
+    services.adopt(EMPTY);
+    services.registrar().register(web(8080));
+    services.registrar().register(web(8081));
+    services.drainer().drain("shop/web:8080");
+    services.drainer().drain(LocalServices.ALL);
+    services.drainer().undrain(LocalServices.ALL);
+    assertThat(services.services()).extracting(ServiceState::drained).containsExactly(true, false);
+    services.drainer().undrainAll();
+    assertThat(services.services()).extracting(ServiceState::drained).containsOnly(false);
+  }
+
+  /** A restarted application would stay out of use. Drains of all ports are those of a person. */
+  @ParameterizedTest
+  @CsvSource({"shop/web:8080, false", "shop/web, true", "*, true"})
+  void deregistrationEndsTheDrainOfThisPort(String drained, boolean stays) {
+    services.adopt(EMPTY);
+    services.registrar().register(web(8080));
+    services.drainer().drain(drained);
+    services.drainer().drain("shop/web:8081");
+    assertThat(services.registrar().deregister("web-8080")).isTrue();
+    services.registrar().register(web(8080));
+    services.registrar().register(web(8081));
+    assertThat(services.services()).extracting(ServiceState::drained).containsExactly(stays, true);
+  }
+
+  /** The tags change at most once in five seconds. */
+  @Test
+  void aDrainedServiceThatRestartsReturnsAfterASuccessfulCheck() {
+    services.adopt(EMPTY);
+    services.registrar().register(web(8080, http(1)));
+    run(CheckResult.of(PASSING, ""));
+    services.drainer().drain("shop/web:8080");
+    ServiceTags drained = services.next(EMPTY);
+    assertThat(drained.all()).containsEntry("down", "shop/web:8080");
+    assertThat(services.registrar().deregister("web-8080")).isTrue();
+    services.registrar().register(web(8080, http(1)));
+    assertThat(only().status()).isEqualTo(PENDING);
+    clock.advance(Duration.ofSeconds(1));
+    run(CheckResult.of(PASSING, ""));
+    assertThat(plan(drained)).containsEntry("svc", "shop/web:8080").doesNotContainKey("down");
+  }
+
+  @Test
+  void deregistrationKeepsTheDrainOfAServiceOfTheSettings() {
+    services.adopt(EMPTY);
+    services.configure(List.of(service("settings", "shop", 8080, true)));
+    services.registrar().register(service("api", "shop", 8080, false));
+    services.drainer().drain("shop/web:8080");
+    assertThat(services.registrar().deregister("api")).isTrue();
+    assertThat(only().drained()).isTrue();
+  }
+
+  /** The command ends, and {@code agent} would never know of the drain. */
+  @Test
+  void aDrainThatCannotBeWrittenFails(@TempDir Path folder) throws IOException {
+    Files.createDirectories(folder.resolve(".serf-handler/drained.json"));
+    LocalServices command = open(folder);
+    command.registrar().register(web(8080));
+    assertThatThrownBy(() -> command.drainer().drain("shop/web"))
+        .hasMessageContaining("cannot write");
+    // A full disk must not keep a node in use.
+    assertThat(command.services()).allMatch(ServiceState::drained);
+  }
+
+  /** As by two commands that run at the same time. */
+  @Test
+  void parallelDrainsLoseNothing(@TempDir Path folder) {
+    List<CompletableFuture<Void>> commands = new ArrayList<>();
+    for (String name : List.of("web", "api")) {
+      LocalServices command = open(folder);
+      commands.add(
+          CompletableFuture.runAsync(
+              () ->
+                  IntStream.range(0, 50)
+                      .forEach(i -> command.drainer().drain("shop/" + name + i))));
+    }
+    commands.forEach(CompletableFuture::join);
+    assertThat(new DrainFile(new FileStore(clock, notice -> {}), folder).changed())
+        .hasValueSatisfying(drained -> assertThat(drained.entries()).hasSize(100));
+  }
+
+  /** The files of the process that announced it are lost. */
+  @Test
+  void aServiceReturnsAfterTheLossOfTheFiles() {
+    ServiceTags present =
+        new ServiceTags(
+            Map.of(
+                "products",
+                "shop",
+                "svc",
+                "shop/web:8080,shop/db:1",
+                "down",
+                "shop/web:8080,shop/db:1"));
+    services.adopt(present);
+    services.registrar().register(web(8080, http(1)));
+    assertThat(plan(present)).isEqualTo(present.all());
+    for (int i = 0; i < CheckSpec.DEFAULT_RISE; i++) {
+      run(CheckResult.of(PASSING, "200 OK"));
+      clock.advance(Duration.ofSeconds(1));
+    }
+    assertThat(plan(present)).containsEntry("down", "shop/db:1");
+  }
+
+  @Test
+  void keepsRegistrationsAndDrainedServices(@TempDir Path folder) throws Exception {
+    LocalServices first = open(folder);
+    LocalService service = web(8080, ttl("ttl", TTL, Duration.ofMinutes(5)), http(1));
+    first.registrar().register(service);
+    first.registrar().register(web(8081));
+    first.configure(List.of(service("a", "shop", 9, true)));
+    assertThat(first.registrar().deregister("web-8081")).isTrue();
+    first.drainer().drain("shop/web");
+    Path file = folder.resolve(".serf-handler/registrations.json");
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+        .isEqualTo("rw-------");
+
+    LocalServices second = open(folder);
+    assertThat(second.services()).singleElement().matches(one -> one.service().equals(service));
+    assertThat(second.services().get(0).drained()).isTrue();
+    Files.writeString(file, "[{}]");
+    assertThat(open(folder).services()).isEmpty();
+  }
+
+  /** Applications may never register again. */
+  @Test
+  void ignoresOnlySavedEntriesThatAreNotValid(@TempDir Path folder) throws Exception {
+    LocalServices first = open(folder);
+    first.registrar().register(web(8080));
+    first.registrar().register(web(8081));
+    first.drainer().drain("shop/web:8081");
+    first.drainer().drain("shop/db");
+    Path own = folder.resolve(".serf-handler");
+    for (String name : List.of("registrations.json", "drained.json")) {
+      String text = Files.readString(own.resolve(name));
+      String wrong = text.replace("\"Port\": 8080", "\"Port\": 99999").replaceFirst("T[0-9]", "?");
+      Files.writeString(own.resolve(name), wrong);
+    }
+    LocalServices second = open(folder);
+    assertThat(second.services())
+        .singleElement()
+        .matches(one -> one.service().port() == 8081 && one.drained());
+    second.adopt(EMPTY.with("svc", "shop/db:1"));
+    assertThat(second.drainedWithoutChecks()).containsOnlyKeys("shop/db:1");
+  }
+
+  @Test
+  void writesAgainWhatSomebodyHasRemoved(@TempDir Path folder) throws IOException {
+    Path conf = folder.resolve("conf");
+    LocalServices first = open(conf);
+    first.registrar().register(web(8080));
+    first.registrar().register(web(8081));
+    first.drainer().drain("shop/web:8080", "new disk");
+    Files.move(conf, folder.resolve("removed"));
+    first.refresh();
+    assertThat(first.services()).filteredOn(ServiceState::drained).hasSize(1);
+
+    LocalServices second = open(conf);
+    assertThat(second.services()).hasSize(2);
+    ServiceState drained =
+        second.services().stream().filter(ServiceState::drained).findFirst().orElseThrow();
+    assertThat(second.drainer().maintenance(drained.service()).map(Listing.Check::notes).orElse(""))
+        .isEqualTo("new disk");
+    first.drainer().undrain("shop/web:8080"); // An empty file still brings services back.
+    second.refresh();
+    assertThat(second.services()).noneMatch(ServiceState::drained);
+  }
+
+  /** A full disk, or a directory that is away, must not bring them back. */
+  @Test
+  void keepsDrainedServicesWhileNothingCanBeWritten(@TempDir Path folder) throws IOException {
+    Path conf = folder.resolve("conf");
+    LocalServices node = open(conf);
+    node.registrar().register(web(8080));
+    node.drainer().drain("shop/web");
+    Files.move(conf, folder.resolve("removed"));
+    Path obstacle = Files.createFile(conf);
+    for (int i = 0; i < 2; i++) {
+      node.refresh();
+      assertThat(node.services()).allMatch(ServiceState::drained);
+    }
+    Files.delete(obstacle);
+    node.refresh();
+    assertThat(open(conf).services()).allMatch(ServiceState::drained);
+  }
+
+  @Test
+  void aDamagedFileBringsNoDrainedServiceBack(@TempDir Path folder) throws IOException {
+    LocalServices node = open(folder);
+    node.registrar().register(web(8080));
+    node.registrar().register(web(8081));
+    node.drainer().drain("shop/web:8080");
+    Files.writeString(folder.resolve(".serf-handler/drained.json"), "{\"shop/w");
+    node.refresh();
+    assertThat(node.services()).filteredOn(ServiceState::drained).hasSize(1);
+    node.drainer().drain("shop/web:8081");
+    assertThat(open(folder).services()).allMatch(ServiceState::drained);
+  }
+
+  @Test
+  void writesAgainWhatCouldNotBeWritten(@TempDir Path folder) throws IOException {
+    Path own = Files.createDirectory(folder.resolve(".serf-handler"));
+    Path announced = Files.createDirectory(own.resolve("announced.json"));
+    LocalServices first = open(folder);
+    first.registrar().register(web(8080));
+    ServiceTags tags = first.next(EMPTY);
+    assertThat(tags.all()).containsEntry("svc", "shop/web:8080");
+    Files.delete(announced);
+    first.refresh();
+
+    LocalServices second = open(folder);
+    assertThat(second.registrar().deregister("web-8080")).isTrue();
+    assertThat(second.next(tags).services("shop/web")).isEmpty();
+  }
+
+  /** Who is told that a service is registered does not register it again after a restart. */
+  @Test
+  void rejectsRegistrationsThatWouldBeLost(@TempDir Path folder) throws IOException {
+    LocalServices first = open(folder);
+    first.registrar().register(web(8080));
+    Path file = folder.resolve(".serf-handler/registrations.json");
+    Path saved = Files.move(file, folder.resolve("saved"));
+    Path obstacle = Files.createDirectory(file);
+    first.registrar().register(web(8080)); // Nothing changes.
+    assertThatThrownBy(() -> first.registrar().register(web(8081, ttl("ttl", TTL, Duration.ZERO))))
+        .isInstanceOf(StoreException.class)
+        .hasMessageStartingWith("cannot write " + file);
+    assertThat(first.services()).hasSize(1);
+    assertThat(first.checks()).isEmpty();
+
+    // An application that ends must not get requests, whatever happens to the file.
+    assertThatThrownBy(() -> first.registrar().deregister("web-8080"))
+        .isInstanceOf(StoreException.class);
+    assertThatThrownBy(() -> first.registrar().deregister("web-8080"))
+        .isInstanceOf(StoreException.class);
+    assertThat(first.services()).isEmpty();
+    Files.delete(obstacle);
+    Path unused = Files.move(saved, file);
+    assertThat(open(folder).services()).hasSize(1);
+    first.refresh();
+    assertThat(open(folder).services()).isEmpty();
+    assertThat(first.registrar().deregister("web-8080")).isFalse();
+  }
+
+  /** This node goes on using them. */
+  @Test
+  void namesTheWorkingServicesThatTheTagsHaveLost() {
+    for (int port = 80; port < 84; port++) {
+      services.registrar().register(web(port, ttl("ttl" + port, TTL, Duration.ZERO)));
+      assertThat(services.registrar().report("ttl" + port, PASSING, "")).isTrue();
+    }
+    ServiceTags tags = services.next(EMPTY);
+    assertThat(services.missingIn(tags.node())).isEmpty();
+    services.registrar().register(web(84)); // Not announced yet.
+    services.drainer().drain("shop/web:80");
+    assertThat(services.registrar().report("ttl81", CRITICAL, "")).isTrue();
+    assertThat(services.registrar().deregister("web-82")).isTrue();
+    assertThat(services.missingIn(EMPTY.node()))
+        .containsExactly(new ServiceRegistration("shop", "web", 83));
+    assertThat(services.missingIn(EMPTY.with("svc", "shop/web:83").node())).isEmpty();
+  }
+
+  @Test
+  @Tag("slow")
+  void nobodyTakesAllPlaces() {
+    Owner alice = new Owner(false, "alice");
+    for (int i = 0; i < 1000; i++) {
+      services.registrar().register(web(1000 + i), Owner.ANYBODY);
+    }
+    services.registrar().register(web(1), Owner.TRUSTED);
+    services.registrar().register(web(2), alice);
+    assertThat(services.services())
+        .extracting(one -> one.service().port())
+        .hasSize(1000)
+        .contains(1, 2, 1000)
+        .doesNotContain(1999, 1998);
+    assertThatThrownBy(() -> services.registrar().register(web(3), Owner.ANYBODY))
+        .hasMessageContaining("1000 services");
+
+    assertThat(services.registrar().deregister("web-1")).isTrue();
+    services.drainer().drainEach(true, "", alice);
+    services.registrar().register(web(1), Owner.TRUSTED);
+    services.drainer().drain("shop/web:1");
+    assertThat(services.services()).hasSize(1000).allMatch(ServiceState::drained);
+    assertThat(services.registrar().deregister("web-1")).isTrue();
+    services.drainer().drainEach(false, "", alice);
+    assertThat(services.services()).noneMatch(ServiceState::drained);
+  }
+
+  @Test
+  void nobodyTakesTheSpaceOfOthersInTheRecord(@TempDir Path folder) {
+    try (ToldServices told = new ToldServices(services, folder)) {
+      for (int port = 3; port < 250; port++) {
+        services.registrar().register(tagged(port, 3_900), Owner.ANYBODY);
+      }
+      // A start accepts settings that do not fit beside the registrations.
+      services.configure(
+          IntStream.range(1000, 1050).mapToObj(i -> tagged(i, 4_000).asConfigured()).toList());
+      assertThat(Node.encodedSize(plan(EMPTY))).as("with space for other tags").isBetween(400, 460);
+      assertThat(told.all())
+          .hasSize(297)
+          .filteredOn(one -> one.metadata().isEmpty())
+          .isNotEmpty()
+          .allMatch(one -> one.port() < 1000);
+    }
+  }
+
+  @Test
+  void aNodeThatSignsTellsNoTagsOfLocalUsers(@TempDir Path folder) {
+    try (ToldServices told = new ToldServices(services, folder)) {
+      services.signs(true);
+      services.registrar().register(tagged(1, 5), Owner.TRUSTED);
+      services.registrar().register(tagged(2, 5), Owner.ANYBODY);
+      assertThat(plan(EMPTY)).containsKey("record");
+      assertThat(told.all())
+          .extracting(one -> one.metadata().labels().tags())
+          .containsExactly(List.of("xxxxx"), List.of());
+    }
+  }
+
+  private static LocalService tagged(int port, int length) {
+    List<String> tags = List.of("x".repeat(length));
+    return new LocalService(
+        "web-" + port, "shop", "web", port, null, tags, Map.of(), List.of(), false);
+  }
+
+  /** What every local user can have registered must not take the services of others away. */
+  @Test
+  void checksWithoutATokenDoNotCountForServicesOfOthers(@TempDir Path folder) {
+    ServiceTags present = EMPTY.with("svc", "shop/web:80");
+    LocalServices first = open(folder);
+    first.adopt(present);
+    first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)), Owner.ANYBODY);
+    first.registrar().register(web(81, ttl("b", TTL, Duration.ZERO)), Owner.ANYBODY);
+    for (LocalServices node : List.of(first, open(folder))) {
+      node.adopt(present);
+      assertThat(node.registrar().report("a", PASSING, "")).isTrue();
+      assertThat(node.registrar().report("b", PASSING, "")).isTrue();
+      ServiceTags tags = node.next(present);
+      assertThat(node.registrar().report("a", CRITICAL, "")).isTrue();
+      assertThat(node.registrar().report("b", CRITICAL, "")).isTrue();
+      assertThat(node.next(tags).all()).containsEntry("down", "shop/web:81");
+      assertThat(node.shadowed()).containsExactly("shop/web:80");
+      assertThat(
+              node.status(
+                  /* hasValues= */ false)) // The command tags remove may remove the first one.
+          .containsSubsequence(
+              "web:80\"", "\"source\": \"tags\"", "web:81\"", "\"source\": \"api\"");
+      assertThat(node.drainer().mayChange("shop/web:80", Owner.ANYBODY)).isFalse();
+      assertThat(node.drainer().mayChange("shop/web:81", Owner.ANYBODY)).isTrue();
+      node.drainer().drain("shop/web:80");
+      assertThat(node.registrar().deregister("web-80")).isTrue();
+      assertThat(node.drainedWithoutChecks()).containsOnlyKeys("shop/web:80");
+      node.drainer().undrainAll();
+      node.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)), Owner.ANYBODY);
+    }
+  }
+
+  /** An application may start before the Serf agent answers for the first time. */
+  @Test
+  void removesWhatRegisteredForAnotherProductBeforeThoseOfTheNodeWereKnown() {
+    assertThat(services.registrar().ownProducts()).isEmpty();
+    services.registrar().register(service("a", "bank", 80, false), Owner.ANYBODY);
+    services.registrar().register(service("b", "shop", 81, false), Owner.ANYBODY);
+    services.registrar().register(service("c", "crm", 82, false));
+    services.adopt(EMPTY);
+    assertThat(services.services()).extracting(one -> one.service().id()).containsExactly("b", "c");
+    assertThat(services.registrar().ownProducts()).hasValue(Set.of("crm", "shop"));
+  }
+
+  /** As after a reload with another {@code conf_dir}. */
+  @Test
+  void movesToAnotherDirectoryWithItsState(@TempDir Path old, @TempDir Path folder) {
+    LocalServices moved = open(old);
+    moved.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
+    moved.registrar().register(web(8081));
+    assertThat(moved.registrar().report("ttl", CRITICAL, "no")).isTrue();
+    moved.drainer().drain("shop/web:8081");
+    ServiceTags tags = moved.next(EMPTY);
+    assertThat(tags.all()).containsEntry("down", "shop/web:8080,shop/web:8081");
+    moved.open(new FileStore(clock, notice -> {}), folder);
+    assertThat(moved.next(tags)).isEqualTo(tags);
+
+    LocalServices restarted = open(folder);
+    restarted.adopt(tags);
+    assertThat(restarted.services()).hasSameSizeAs(moved.services());
+    assertThat(restarted.services().get(1).drained()).isTrue();
+    for (LocalServices one : List.of(moved, restarted)) {
+      assertThat(one.next(tags)).isEqualTo(tags);
+      assertThat(one.registrar().deregister("web-8080")).isTrue();
+      assertThat(one.registrar().deregister("web-8081")).isTrue();
+      assertThat(one.next(tags)).isEqualTo(EMPTY.with("svc", ","));
+    }
+  }
+
+  /** What an earlier use of the directory has left would be announced again. */
+  @Test
+  void doesNotBringBackWhatItFindsInAnotherDirectory(@TempDir Path one, @TempDir Path other) {
+    FileStore store = new FileStore(clock, notice -> {});
+    LocalServices moved = open(one);
+    moved.registrar().register(web(8080));
+    moved.drainer().drain("shop/db");
+    clock.advance(Duration.ofMinutes(1));
+    moved.open(store, other);
+    assertThat(moved.registrar().deregister("web-8080")).isTrue();
+    moved.drainer().undrain("shop/db");
+    clock.advance(Duration.ofMinutes(1));
+    open(one).drainer().drain("shop/new"); // A command that has read the new settings already.
+    moved.open(store, one);
+    moved.adopt(EMPTY.with("svc", "shop/db:1,shop/new:2"));
+    assertThat(moved.services()).isEmpty();
+    assertThat(moved.drainedWithoutChecks()).containsOnlyKeys("shop/new:2");
+    assertThat(open(one).services()).isEmpty();
+  }
+
+  /** It may have been restarted meanwhile, and its last result is older. */
+  @Test
+  void bringsAServiceBackAfterASuccessfulCheck(@TempDir Path folder) {
+    LocalServices resident = open(folder);
+    resident.registrar().register(web(8080, http(1)));
+    finish(resident, PASSING);
+    LocalServices command = open(folder);
+    command.drainer().drain("shop/web");
+    resident.refresh();
+    command.drainer().undrain("shop/web");
+    resident.refresh();
+    assertThat(resident.services().get(0).status()).isEqualTo(PENDING);
+    assertThat(resident.plan(EMPTY).tags().all()).containsEntry("down", "shop/web:8080");
+    finish(resident, CRITICAL);
+    assertThat(resident.services().get(0).drained()).isFalse();
+    assertThat(resident.services().get(0).status()).as("it may be starting").isEqualTo(PENDING);
+    clock.advance(Duration.ofSeconds(61));
+    finish(resident, CRITICAL);
+    assertThat(resident.services().get(0).status()).isEqualTo(CRITICAL);
+    assertThat(resident.plan(EMPTY).tags().all()).containsEntry("down", "shop/web:8080");
+    clock.advance(Duration.ofSeconds(1));
+    finish(resident, PASSING);
+    assertThat(resident.services().get(0).status()).isEqualTo(PASSING);
+    assertThat(resident.plan(EMPTY).tags().all()).doesNotContainKey("down");
+  }
+
+  /** Nobody drains a service that has crashed, and its next check may be a long time away. */
+  @Test
+  void undrainChecksAServiceAgainThatWasNotDrained(@TempDir Path folder) {
+    LocalServices resident = open(folder);
+    resident.registrar().register(web(8080, http(1)));
+    finish(resident, CRITICAL);
+    assertThat(resident.start()).isEmpty();
+    open(folder).drainer().undrain("shop/web");
+    resident.refresh();
+    finish(resident, PASSING);
+  }
+
+  /** As by the HTTP API. */
+  @Test
+  void theProcessThatEndsADrainAwaitsASuccessfulCheck(@TempDir Path folder) {
+    LocalServices resident = open(folder);
+    resident.registrar().register(web(8080, http(1)));
+    finish(resident, PASSING);
+    resident.drainer().drain("shop/web:8080");
+    resident.drainer().undrain("shop/web:8080");
+    assertThat(resident.plan(EMPTY).tags().all()).containsEntry("down", "shop/web:8080");
+    finish(resident, PASSING);
+    assertThat(resident.plan(EMPTY).tags().all()).doesNotContainKey("down");
+  }
+
+  @Test
+  void aProcessWithoutChecksDrainsAndUndrains() {
+    ServiceTags up = new ServiceTags(Map.of("products", "shop", "svc", "shop/web:8080"));
+    services.configure(List.of(service("a", "shop", 8080, true, http(1))));
+    services.drainer().drain("shop/web");
+    services.adopt(up);
+    ServiceTags drained = services.plan(up).tags();
+    assertThat(drained.all()).containsEntry("down", "shop/web:8080");
+
+    LocalServices next = create();
+    next.configure(List.of(service("a", "shop", 8080, true, http(1))));
+    next.drainer().drain("shop/web");
+    next.adopt(drained);
+    next.drainer().undrain("shop/web");
+    next.adopt(drained);
+    assertThat(next.services().get(0).status()).isEqualTo(PASSING);
+  }
+
+  @Test
+  void explainsToOtherNodesWhatIsDown() {
+    assertThat(new String(services.downReasons(), UTF_8)).isEqualTo("{}");
+    services.registrar().register(web(8080, http(1)));
+    services.drainer().drain("shop/jobs");
+    ServiceTags present =
+        new ServiceTags(
+            Map.of(
+                "products",
+                "shop",
+                "svc",
+                "shop/jobs:10.0.0.3:9,shop/db:1",
+                "down",
+                "shop/db:1")); // By hand.
+    services.adopt(present);
+    List<CheckTracker> due = services.start();
+    services.finish(due.get(0), CheckResult.of(CRITICAL, "503"));
+    services.adopt(new ServiceTags(plan(present)));
+    String now = clock.instant().truncatedTo(ChronoUnit.SECONDS).toString();
+    assertThat(new String(services.downReasons(), UTF_8))
+        .isEqualTo(
+            """
+            {"shop/db:1":"set by hand in the tag down","shop/jobs:9":"drained since NOW",\
+            "shop/web:8080":"check failed at NOW: 503"}\
+            """
+                .replace("NOW", now));
+  }
+
+  @Test
+  void explainsToOtherNodesWhatIsNotAnnounced() {
+    services.registrar().register(web(8080, http(1)));
+    services.adopt(new ServiceTags(Map.of("products", "shop")));
+    assertThat(new String(services.downReasons(), UTF_8))
+        .isEqualTo("{\"shop/web:8080\":\"not announced: its checks have no result yet\"}");
+  }
+
+  /** The tags change at most once in five seconds. */
+  @Test
+  void saysThatAServiceReturnsUntilItsTagHasChanged() {
+    ServiceTags up = new ServiceTags(Map.of("products", "shop", "svc", "shop/web:8080"));
+    services.drainer().drain("shop/web");
+    ServiceTags down = services.next(up);
+    services.drainer().undrain("shop/web");
+    assertThat(new String(services.downReasons(), UTF_8))
+        .isEqualTo("{\"shop/web:8080\":\"works again, announced within seconds\"}");
+    assertThat(services.next(down).all()).doesNotContainKey("down");
+  }
+
+  private static void finish(LocalServices resident, HealthStatus status) {
+    List<CheckTracker> due = resident.start();
+    assertThat(due).hasSize(1);
+    resident.finish(due.get(0), CheckResult.of(status, ""));
+  }
+}

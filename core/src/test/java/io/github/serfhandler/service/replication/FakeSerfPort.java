@@ -1,0 +1,86 @@
+package io.github.serfhandler.service.replication;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.net.BindException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+
+/** The UDP and TCP port of an agent without encryption. Thread-safe. */
+final class FakeSerfPort implements AutoCloseable {
+  private final ServerSocket tcp;
+  private final DatagramSocket udp;
+  private final BlockingQueue<byte[]> streams = new LinkedBlockingQueue<>();
+
+  volatile boolean answersPings = true;
+
+  private FakeSerfPort(ServerSocket tcp, DatagramSocket udp) {
+    this.tcp = tcp;
+    this.udp = udp;
+    Thread thread = new Thread(this::serve, "fake-serf-port");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  /** Opens a port that is free for both protocols. */
+  static FakeSerfPort open(InetAddress address) throws IOException {
+    while (true) {
+      ServerSocket tcp = new ServerSocket(0, 50, address);
+      try {
+        return new FakeSerfPort(tcp, new DatagramSocket(tcp.getLocalPort(), address));
+      } catch (BindException e) {
+        tcp.close();
+      }
+    }
+  }
+
+  int number() {
+    return tcp.getLocalPort();
+  }
+
+  private void serve() {
+    while (!tcp.isClosed()) {
+      try (Socket connection = tcp.accept()) {
+        byte[] bytes = new byte[1500];
+        int length = connection.getInputStream().read(bytes);
+        if (bytes[0] != 0) {
+          streams.add(payload(bytes, length));
+        } else if (answersPings) {
+          connection.getOutputStream().write(2);
+        }
+      } catch (IOException e) {
+        // The port or the connection was closed.
+      }
+    }
+  }
+
+  /** Waits for a query over UDP, and returns its payload. */
+  byte[] nextPacket() throws IOException {
+    DatagramPacket packet = new DatagramPacket(new byte[1500], 1500);
+    udp.receive(packet);
+    return payload(packet.getData(), packet.getLength());
+  }
+
+  /** Waits for a query over TCP, and returns its payload. */
+  byte[] nextStream() throws InterruptedException {
+    return streams.take();
+  }
+
+  private static byte[] payload(byte[] bytes, int length) {
+    String text = new String(bytes, 0, length, ISO_8859_1);
+    int payload = text.indexOf("Payload") + "Payload".length();
+    return text.substring(payload + (text.charAt(payload) == 0xda ? 3 : 1)).getBytes(ISO_8859_1);
+  }
+
+  @Override
+  public void close() throws IOException {
+    udp.close();
+    tcp.close();
+  }
+}

@@ -1,0 +1,317 @@
+package io.github.serfhandler.service.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.metadata.CatalogMetadata;
+import io.github.serfhandler.config.metadata.PublishedMetadata;
+import io.github.serfhandler.config.metadata.SharedMetadata;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.replication.RecordedService.State;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class NodeRecordsTest {
+  private static final String SECRET = "secret";
+
+  private long now = 1;
+  private final NodeRecords records = new NodeRecords(() -> now);
+
+  /** {@code web} is in the tags, too; {@code db} and {@code mail} have no space there. */
+  private final NodeRecord record =
+      record(
+          "shop/db:5432", service(State.FAILS, false),
+          "shop/mail:25", service(State.WORKS, false),
+          "shop/web:80", service(State.WORKS, true));
+
+  private static RecordedService service(State state, boolean isInTags) {
+    return new RecordedService(
+        state,
+        isInTags,
+        state.isDown() ? "connection refused" : "",
+        0,
+        new InstanceMetadata(new ServiceMetadata(List.of("v1"), Map.of())));
+  }
+
+  private static NodeRecord record(Object... services) {
+    SortedMap<String, String> texts = new TreeMap<>();
+    for (int i = 0; i < services.length; i += 2) {
+      texts.put((String) services[i], ((RecordedService) services[i + 1]).text());
+    }
+    return new NodeRecord("n1", NodeRecord.proof(SECRET), texts);
+  }
+
+  /** Returns what the catalog shows of a node with these tags, as {@code PLACE STATE TAGS}. */
+  private List<String> shown(String... tags) {
+    Map<String, String> all = new HashMap<>();
+    for (int i = 0; i < tags.length; i += 2) {
+      all.put(tags[i], tags[i + 1]);
+    }
+    Member member =
+        new Member("n1", InetAddress.getLoopbackAddress(), 7946, all, MemberStatus.ALIVE);
+    List<String> shown = new ArrayList<>();
+    records
+        .apply(Catalog.of(List.of(member)))
+        .nodes()
+        .get(0)
+        .services()
+        .forEach(
+            one ->
+                shown.add(
+                    one
+                        + (one.down() ? " down " + one.reason() : "")
+                        + " "
+                        + one.metadata().labels().tags()));
+    return shown;
+  }
+
+  @Test
+  void allServicesAreShownWhateverHasSpaceInTheTags() {
+    assertThat(shown("svc", "shop/web:80", Node.RECORD, record.hash()))
+        .containsExactly("shop/web:80 []");
+    records.put(record);
+    assertThat(shown("svc", "shop/web:80", Node.RECORD, record.hash()))
+        .containsExactlyInAnyOrder(
+            "shop/web:80 [v1]", "shop/mail:25 [v1]", "shop/db:5432 down connection refused [v1]");
+  }
+
+  @Test
+  void theOwnServicesAreKnownWhileTheSerfAgentLeaves() {
+    records.putOwn(record);
+    Member self =
+        new Member("n1", InetAddress.getLoopbackAddress(), 7946, Map.of(), MemberStatus.LEAVING);
+    assertThat(records.apply(Catalog.of(List.of(self))).nodes().get(0).services()).hasSize(3);
+  }
+
+  /** While a node is updated, or after it has gone back to an older version. */
+  @Test
+  void whatANodeHasPublishedCountsUntilItsRecordIsThere() {
+    CatalogMetadata published =
+        new CatalogMetadata(
+            new PublishedMetadata(
+                Map.of(
+                    new Key("shop", SharedMetadata.KEY_PREFIX + "web"),
+                    new SharedMetadata(
+                        new InstanceMetadata(new ServiceMetadata(List.of("v0"), Map.of())), true)),
+                Map.of()));
+    NodeRecord bare = record("shop/web:80", service(State.WORKS, true).with(InstanceMetadata.NONE));
+    Map<String, String> tags = Map.of("svc", "shop/web:80", Node.RECORD, bare.hash());
+    Catalog catalog =
+        Catalog.of(
+            List.of(
+                new Member("n1", InetAddress.getLoopbackAddress(), 1, tags, MemberStatus.ALIVE)));
+    Supplier<List<String>> labels =
+        () ->
+            published
+                .apply(records.apply(catalog))
+                .nodes()
+                .get(0)
+                .services()
+                .get(0)
+                .metadata()
+                .labels()
+                .tags();
+    assertThat(labels.get()).containsExactly("v0");
+    records.put(bare);
+    assertThat(labels.get()).isEmpty();
+    records.remove("n1");
+    assertThat(labels.get()).containsExactly("v0");
+  }
+
+  /** An update of serf-handler on a node whose tags are full. */
+  @Test
+  void aServiceThatGivesItsSpaceToTheFirstRecordStays() {
+    assertThat(shown("svc", "shop/mail:25,shop/web:80")).hasSize(2);
+    String[] tags = {"svc", "shop/web:80", Node.RECORD, record.hash()};
+    assertThat(shown(tags)).containsExactlyInAnyOrder("shop/web:80 []", "shop/mail:25 []");
+    now += Duration.ofSeconds(21).toNanos();
+    assertThat(shown(tags)).containsExactly("shop/web:80 []"); // The node does not answer.
+    records.put(record);
+    assertThat(shown(tags)).hasSize(3);
+    records.remove("n1"); // It has gone back to an older version.
+    assertThat(shown(tags)).containsExactly("shop/web:80 []");
+  }
+
+  /** While serf-handler does not run on the node, the record stays as it is. */
+  @Test
+  void whatPeopleChangeInTheTagsCounts() {
+    records.put(record);
+    assertThat(shown("svc", "shop/new:1", Node.RECORD, record.hash()))
+        .contains("shop/new:1 []", "shop/mail:25 [v1]")
+        .noneMatch(one -> one.contains("web"));
+    assertThat(shown("svc", "shop/web:80", "down", "shop/web", Node.RECORD, record.hash()))
+        .anyMatch(one -> one.startsWith("shop/web:80 down"));
+  }
+
+  @Test
+  void aNewRecordCountsBeforeTheTagsFollow() {
+    records.put(record);
+    NodeRecord next = record("shop/web:80", service(State.FAILS, true));
+    records.put(next);
+    assertThat(shown("svc", "shop/web:80,shop/old:1", Node.RECORD, record.hash()))
+        .containsExactly("shop/web:80 down connection refused [v1]");
+  }
+
+  @Test
+  void aNodeThatLosesItsTagsKeepsItsServicesForSomeSeconds() {
+    records.put(record);
+    assertThat(shown("svc", "shop/web:80", Node.RECORD, record.hash())).hasSize(3);
+    now += Duration.ofHours(1).toNanos(); // Nobody has looked meanwhile, as nothing has changed.
+    assertThat(shown()).hasSize(3);
+    now += Duration.ofSeconds(21).toNanos();
+    assertThat(shown()).isEmpty();
+  }
+
+  /** The machine has booted, and nothing has checked its services yet. */
+  @ParameterizedTest
+  @EnumSource(names = {"FAILED", "LEFT"})
+  void aNodeThatReturnsWithoutItsTagsHasNoServices(MemberStatus away) {
+    records.put(record);
+    assertThat(shown("svc", "shop/web:80", Node.RECORD, record.hash())).hasSize(3);
+    Map<String, String> tags = Map.of("svc", "shop/web:80", Node.RECORD, record.hash());
+    Catalog unused =
+        records.apply(
+            Catalog.of(
+                List.of(new Member("n1", InetAddress.getLoopbackAddress(), 7946, tags, away))));
+    assertThat(shown("products", "shop")).isEmpty();
+    assertThat(shown("svc", "shop/web:80", Node.RECORD, record.hash())).hasSize(3);
+    assertThat(shown("products", "shop")).as("after a reload of Serf").hasSize(3);
+  }
+
+  @Test
+  void afterAStartTheTagsKnowBetterWhatTheyName() {
+    records.restore(record, Instant.now());
+    assertThat(shown("svc", "shop/web:80,shop/new:1", "down", "shop/web:80", Node.RECORD, "other"))
+        .containsExactlyInAnyOrder(
+            "shop/web:80 down  [v1]",
+            "shop/new:1 []",
+            "shop/mail:25 [v1]",
+            "shop/db:5432 down connection refused [v1]");
+    records.putOwn(record);
+    assertThat(shown("svc", "shop/new:1", Node.RECORD, "other"))
+        .hasSize(3)
+        .contains("shop/web:80 [v1]");
+  }
+
+  @Test
+  void onlyTheNodeCanChangeItsRecord() {
+    NodeRecord next = record("shop/web:81", service(State.WORKS, true));
+    JsonObject change = record.changeTo(next, SECRET);
+    assertThat(record.isFollowedBy(change)).isTrue();
+    assertThat(record.after(change)).isEqualTo(next);
+    assertThat(record.isFollowedBy(record.changeTo(next, "guess"))).isFalse();
+    assertThat(next.isFollowedBy(change)).isFalse();
+    JsonObject forged = change.with("remove", JsonValue.parse("[\"shop/web:81\"]"));
+    assertThatThrownBy(() -> record.after(forged)).hasMessageContaining("another record");
+  }
+
+  @Test
+  void messagesAreReadAsTheyWereWritten() {
+    byte[] message = RecordMessage.write(record.json());
+    assertThat(NodeRecord.parse(RecordMessage.read(RecordMessage.text(message)))).isEqualTo(record);
+    assertThatThrownBy(() -> RecordMessage.text(new byte[] {1, 2, 3}))
+        .isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> RecordMessage.text(new byte[0]))
+        .hasMessageContaining("ends too early");
+    byte[] bomb = RecordMessage.write(JsonObject.builder().put("a", "x".repeat(2 << 20)).build());
+    assertThat(bomb).hasSizeLessThan(10_000);
+    assertThatThrownBy(() -> RecordMessage.read(RecordMessage.text(bomb)))
+        .hasMessageContaining("or more");
+  }
+
+  @Test
+  void aRecordThatWouldBeTooLargeKeepsAllServicesAndTheShorterMetadata() {
+    SortedMap<String, RecordedService> services = new TreeMap<>();
+    for (int i = 0; i < 1_000; i++) {
+      String tag = "x".repeat(i < 200 ? 8_000 : 10);
+      services.put(
+          "shop/s" + i,
+          service(State.WORKS, true)
+              .with(new InstanceMetadata(new ServiceMetadata(List.of(tag), Map.of()))));
+    }
+    NodeRecord sent =
+        new OwnRecord(JsonObject.EMPTY, new Random(1)).update("n1", services).orElseThrow();
+    NodeRecord read =
+        NodeRecord.parse(RecordMessage.read(RecordMessage.text(RecordMessage.write(sent.json()))));
+    assertThat(read.services()).hasSize(1_000);
+    assertThat(read.services().get("shop/s200")).contains("xxxxxxxxxx");
+  }
+
+  /** A rollout that did not would restart the last instance of a service. */
+  @Test
+  void aCommandThatGoesOnSeesWhatTheAgentSavesLater(@TempDir Path folder) {
+    FileStore store = new FileStore(Clock.systemUTC(), warning -> {});
+    RecordFiles files = new RecordFiles(store, folder, System.getLogger("test"));
+    NodeRecords command = NodeRecords.read(store, folder);
+    Catalog tags =
+        Catalog.of(
+            List.of(
+                new Member(
+                    "n1",
+                    InetAddress.getLoopbackAddress(),
+                    7946,
+                    Map.of("svc", "shop/web:80", Node.RECORD, "other"),
+                    MemberStatus.ALIVE)));
+    assertThat(command.apply(tags).nodes().get(0).services()).hasSize(1);
+    records.put(record);
+    files.write(records, Set.of("n1"));
+    assertThat(command.apply(tags).nodes().get(0).services()).hasSize(3);
+    records.put(record("shop/web:80", service(State.FAILS, true)));
+    files.write(records, Set.of("n1"));
+    assertThat(command.apply(tags).nodes().get(0).services())
+        .singleElement()
+        .matches(one -> one.down());
+  }
+
+  /** A command trusts what an agent has written a moment ago. */
+  @Test
+  void aFileFromTheFutureIsNotNew(@TempDir Path folder) throws IOException {
+    FileStore store = new FileStore(Clock.systemUTC(), warning -> {});
+    records.put(record);
+    new RecordFiles(store, folder, System.getLogger("test")).write(records, Set.of("n1"));
+    Member member =
+        new Member(
+            "n1",
+            InetAddress.getLoopbackAddress(),
+            7946,
+            Map.of("svc", "shop/web:80", Node.RECORD, "other"),
+            MemberStatus.ALIVE);
+    Catalog tags = Catalog.of(List.of(member));
+    assertThat(NodeRecords.read(store, folder).apply(tags).nodes().get(0).services()).hasSize(3);
+    Path file;
+    try (Stream<Path> files = Files.list(folder.resolve(".serf-handler/records"))) {
+      file = files.findFirst().orElseThrow();
+    }
+    Files.setLastModifiedTime(file, FileTime.from(Instant.now().plus(Duration.ofHours(1))));
+    assertThat(NodeRecords.read(store, folder).apply(tags).nodes().get(0).services()).hasSize(1);
+  }
+}

@@ -1,0 +1,297 @@
+package io.github.serfhandler.service.replication;
+
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.replication.RecordFleet.Peer;
+import io.github.serfhandler.service.replication.RecordedService.State;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** What a member can cause that sends what it wants: three nodes, of which the last is one. */
+class RecordExchangeTest {
+  private static final List<String> SERVICES = List.of("shop/web:80", "shop/zoo:80", "shop/zoo:81");
+
+  private final RecordFleet fleet = new RecordFleet(3, 1);
+  private final Peer first = fleet.peers.get(0);
+  private final Peer second = fleet.peers.get(1);
+  private final Peer third = fleet.peers.get(2);
+
+  @BeforeEach
+  void start() {
+    for (Peer peer : fleet.peers) {
+      peer.register("shop/web:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+      peer.register("shop/zoo:80", RecordFleet.service(State.WORKS, true, "", List.of("v1")));
+      peer.register("shop/zoo:81", RecordFleet.service(State.WORKS, true, "", List.of("v1")));
+      peer.join();
+    }
+    fleet.pass(Duration.ofMinutes(2));
+    assertThat(shown(first, second)).isEqualTo(SERVICES);
+    third.stop();
+  }
+
+  private static List<String> shown(Peer by, Peer other) {
+    Node node = by.shown().node(other.name).orElseThrow();
+    return node.services().stream().map(ServiceRegistration::toString).sorted().toList();
+  }
+
+  private static void answer(Peer to, JsonObject question, JsonObject record) {
+    to.receive(
+        JsonObject.builder()
+            .put("id", question.required("id"))
+            .put("node", question.required("ask"))
+            .put("record", record)
+            .build());
+  }
+
+  private static JsonObject json(String text) {
+    return JsonValue.parse(text.replace('\'', '"')).asObject();
+  }
+
+  @Test
+  void needsNoMessagesWhileNoNodeHasARecord() {
+    RecordFleet two = new RecordFleet(2, 1);
+    two.peers.forEach(Peer::join);
+    two.pass(Duration.ofSeconds(10));
+    assertThat(two.peers).noneMatch(Peer::needsMessages);
+    two.peers.get(0).register("shop/web:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+    two.pass(Duration.ofSeconds(10));
+    assertThat(two.peers).allMatch(Peer::needsMessages);
+  }
+
+  @Test
+  void doesNotLookAtItsOwnServicesForTheChangeOfAnotherNode() {
+    AtomicInteger looks = new AtomicInteger();
+    first.exchange().follow(looks::incrementAndGet);
+    second.register("shop/new:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+    fleet.pass(Duration.ofSeconds(1));
+    assertThat(shown(first, second)).contains("shop/new:80");
+    assertThat(looks).as("only that of the beginning").hasValue(1);
+
+    first.exchange().wake();
+    long unused = first.exchange().work();
+    assertThat(looks).hasValue(2);
+  }
+
+  @Test
+  void sendsAChangeBeforeItSavesAnEarlierOne() {
+    first.register("shop/a:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+    fleet.pass(Duration.ofMillis(10));
+    fleet.now += 100 * RecordFleet.MILLIS; // Its files are due, its repetition is not.
+    long before = fleet.messages;
+    List<Long> sentBeforeDisk = new ArrayList<>();
+    first.onDisk(() -> sentBeforeDisk.add(fleet.messages - before));
+
+    first.register("shop/b:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+    long unused = first.exchange().work();
+
+    assertThat(sentBeforeDisk).containsExactly(2L);
+  }
+
+  @Test
+  void takesANodeForAnOlderOneOnceItHasGoneBack() {
+    assertThat(first.seesOlderNodes()).isFalse();
+    third.goBack();
+    fleet.pass(Duration.ofMinutes(1));
+    assertThat(first.seesOlderNodes()).isTrue();
+    third.start();
+    fleet.pass(Duration.ofMinutes(1));
+    first.register("shop/new:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+    fleet.pass(Duration.ofSeconds(10));
+    assertThat(first.seesOlderNodes()).isFalse();
+  }
+
+  /** Else all would publish the metadata of all their services, as configuration. */
+  @Test
+  void takesNoNodeForAnOlderOneThatIsSlowToStartInALargerFleet() {
+    RecordFleet large = new RecordFleet(40, 1);
+    for (Peer peer : large.peers) {
+      peer.register("shop/web:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+      peer.join();
+    }
+    large.peers.get(1).stop();
+    large.pass(Duration.ofSeconds(30));
+    assertThat(large.peers.get(0).seesOlderNodes()).isFalse();
+    large.pass(Duration.ofSeconds(15));
+    assertThat(large.peers.get(0).seesOlderNodes()).isTrue();
+  }
+
+  private static Stream<Arguments> records() {
+    String service = "'shop/a:1': {'state': 'works', 'x': %s}";
+    String places = IntStream.range(1, 9_999).mapToObj(i -> "a/b:" + i).collect(joining(","));
+    String many =
+        IntStream.range(1, 3_000).mapToObj(i -> "'a/b:" + i + "': {}").collect(joining(","));
+    String large = "'" + "x".repeat(1 << 20) + "'";
+    return Stream.of(
+        arguments("too large", "n2", service.formatted(large)),
+        arguments("too many services", "n2", many),
+        arguments("thousands of services at one place", "n2", "'" + places + "': {}"),
+        arguments("not a service", "n2", "'shop/a:1': 5"),
+        arguments("of another node", "n1", service.formatted(1)));
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("records")
+  @Tag("slow")
+  void aRecordThatCannotBeReadChangesNothing(String what, String node, String services) {
+    JsonObject record =
+        json("{'node': '%s', 'next': 'x', 'services': {%s}}".formatted(node, services));
+    third.other = message -> answer(first, message, record);
+    third.set(Node.RECORD, List.of("unknown"));
+    long before = fleet.messages;
+    fleet.pass(Duration.ofMinutes(2));
+    assertThat(shown(first, third)).isEqualTo(SERVICES);
+    assertThat(shown(first, second)).isEqualTo(SERVICES);
+    // Two nodes ask, less and less often.
+    assertThat(fleet.messages - before).isBetween(20L, 100L);
+  }
+
+  /** Events are read by a thread with a small stack. */
+  @Test
+  void aNestedRecordIsRead() throws InterruptedException {
+    String nested = "[".repeat(120) + "]".repeat(120);
+    byte[] message =
+        RecordMessage.write(
+            json(
+                "{'node': 'n2', 'next': 'x', 'services': {'shop/a:1': {'tags': " + nested + "}}}"));
+    AtomicReference<RecordedService> read = new AtomicReference<>();
+    Thread thread =
+        new Thread(
+            null,
+            () -> {
+              NodeRecord record = NodeRecord.parse(RecordMessage.read(RecordMessage.text(message)));
+              read.set(RecordedService.parse(record.services().get("shop/a:1")));
+            },
+            "small",
+            256 * 1024);
+    thread.start();
+    thread.join();
+    assertThat(read.get().metadata().isEmpty()).isTrue();
+  }
+
+  @Test
+  void nobodyCanAnnounceForOthers() {
+    String set = "'next': 'x', 'set': {'shop/a:1': {'state': 'works'}}";
+    String record = "{'node': 'n1', 'next': 'x', 'services': {'shop/a:1': {'state': 'works'}}}";
+    String hash = second.tags.get(Node.RECORD);
+    first.receive(
+        json(
+            "{'node': 'n1', 'hash': 'h', 'from': '" + hash + "', 'secret': 'guess', " + set + "}"));
+    first.receive(json("{'id': 'guess', 'node': 'n1', 'record': " + record + "}"));
+    fleet.pass(Duration.ofSeconds(10));
+    assertThat(shown(first, second)).isEqualTo(SERVICES);
+
+    // Others are asked when the node is silent.
+    second.stop();
+    third.other = message -> answer(first, message, json(record));
+    second.set(Node.RECORD, List.of("unknown"));
+    fleet.pass(Duration.ofHours(1));
+    assertThat(shown(first, second)).isEqualTo(SERVICES);
+  }
+
+  @Test
+  void aThousandMessagesASecondCauseFewOthers() {
+    long before = fleet.messages;
+    for (int i = 0; i < 10_000; i++) {
+      first.receive(json("{'node': 'n1', 'hash': 'h" + i + "'}"));
+      fleet.pass(Duration.ofMillis(1));
+    }
+    assertThat(fleet.messages - before).isBetween(20L, 80L);
+    assertThat(shown(first, second)).isEqualTo(SERVICES);
+  }
+
+  @Test
+  @Tag("slow")
+  void smallQuestionsCauseLimitedAnswers() {
+    Random random = new Random(1);
+    for (int i = 0; i < 100; i++) {
+      String tag = random.ints(1_000, 'a', 'z').mapToObj(Character::toString).collect(joining());
+      first.services.put("shop/s" + i, RecordFleet.service(State.WORKS, true, "", List.of(tag)));
+    }
+    first.update();
+    fleet.pass(Duration.ofMinutes(1));
+    long before = fleet.bytes;
+    for (int i = 0; i < 3_000; i++) {
+      first.receive(json("{'ask': 'n0', 'to': 'n0', 'by': 'n1', 'id': '" + i + "'}"));
+      first.receive(json("{'ask': 'n0', 'to': 'n1', 'by': 'n1', 'id': 'for another node'}"));
+      fleet.pass(Duration.ofMillis(1));
+    }
+    assertThat(fleet.bytes - before).isBetween(5_000_000L, 13_000_000L);
+
+    first.register("shop/new:1", RecordFleet.service(State.WORKS, true, "", List.of()));
+    fleet.pass(Duration.ofSeconds(1));
+    assertThat(shown(second, first)).contains("shop/new:1");
+  }
+
+  @Test
+  void ofAnOlderVersionTheTagsCountUntilItIsUpdated() {
+    third.goBack();
+    fleet.pass(Duration.ofSeconds(30));
+    assertThat(shown(first, third)).isEqualTo(SERVICES.subList(0, 2));
+    third.start();
+    fleet.pass(Duration.ofSeconds(30));
+    assertThat(shown(first, third)).isEqualTo(SERVICES);
+  }
+
+  /** For example, a deployment script in Serf's event_handlers restarts serf-handler. */
+  @Test
+  void othersKeepTheRecordOfANodeThatStartsWhileItsAgentRunsAScript() {
+    third.runsScript = true;
+    third.start();
+    for (int seconds = 0; seconds < 90; seconds++) {
+      fleet.pass(Duration.ofSeconds(1));
+      assertThat(shown(first, third)).isEqualTo(SERVICES);
+    }
+  }
+
+  @Test
+  void aClonedMachineHasItsOwnRecord() {
+    third.leave();
+    third.services.remove("shop/web:80");
+    third.clone(second);
+    third.join();
+    fleet.pass(Duration.ofMinutes(1));
+    assertThat(shown(first, second)).isEqualTo(SERVICES);
+    assertThat(shown(first, third)).isEqualTo(SERVICES.subList(1, 3));
+  }
+
+  /** Serf shows one of them, then the other. */
+  @Test
+  void ofTwoMachinesWithOneNameThatCountsWhichSerfShows() {
+    third.leave();
+    fleet.pass(Duration.ofSeconds(10));
+    third.services.remove("shop/web:80");
+    third.clone(second);
+    third.name = second.name;
+    third.join();
+    long before = fleet.messages;
+    for (int i = 0; i < 60; i++) {
+      (i % 2 == 0 ? second : third).gossip();
+      fleet.pass(Duration.ofSeconds(10));
+    }
+    assertThat(fleet.messages - before).isLessThan(2_000);
+    third.gossip();
+    fleet.pass(Duration.ofMinutes(1));
+    assertThat(shown(first, third)).isEqualTo(SERVICES.subList(1, 3));
+    second.gossip();
+    fleet.pass(Duration.ofMinutes(1));
+    assertThat(shown(first, second)).isEqualTo(SERVICES);
+  }
+}

@@ -1,0 +1,516 @@
+package io.github.serfhandler.service.replication;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.replication.RecordedService.State;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Random;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.ToIntBiFunction;
+import java.util.random.RandomGenerator;
+
+/**
+ * A simulated fleet: the records are kept by the program itself; agents, network, clock and disks
+ * are simulated. Everything happens in the order of its time, on one thread.
+ *
+ * <p>A view is what Serf's gossip has told some of the nodes: tags arrive there up to a second
+ * late. A node with an odd number is in the other half when the network is divided.
+ */
+final class RecordFleet {
+  static final long MILLIS = 1_000_000;
+
+  private static final int MAX_VIEWS = 8;
+
+  /** How often nodes look at the members if these do not change. */
+  private static final long LOOK = 10_000 * MILLIS;
+
+  /** How many services have space in the tags. */
+  private static final int NAMED = 2;
+
+  private static final System.Logger LOG = System.getLogger("simulation");
+
+  /** Something that happens at a time; the order is that in which it was planned. */
+  private record Event(long at, long order, Runnable action) implements Comparable<Event> {
+    @Override
+    public int compareTo(Event other) {
+      return at == other.at ? Long.compare(order, other.order) : Long.compare(at, other.at);
+    }
+  }
+
+  final Random random;
+  final List<Peer> peers = new ArrayList<>();
+  private final List<View> views = new ArrayList<>();
+  private final PriorityQueue<Event> events = new PriorityQueue<>();
+  private long order;
+  long now = 1;
+
+  /** The part of the packets that get lost. */
+  double loss;
+
+  /** How long a message may need. */
+  long maxDelay = 2 * MILLIS;
+
+  boolean isDivided;
+
+  /** The longest packet that arrives from one node at another; -1 if UDP is blocked. */
+  ToIntBiFunction<Peer, Peer> pathMtu = (from, to) -> Integer.MAX_VALUE;
+
+  boolean isTcpBlocked;
+
+  /** TCP connections since the start. */
+  long connections;
+
+  /** Messages and bytes since the start. */
+  long messages;
+
+  long bytes;
+
+  RecordFleet(int nodes, long seed) {
+    random = new Random(seed);
+    for (int i = 0; i < Math.min(nodes, MAX_VIEWS); i++) {
+      views.add(new View(i));
+    }
+    for (int i = 0; i < nodes; i++) {
+      peers.add(new Peer(i));
+    }
+  }
+
+  void later(long nanos, Runnable action) {
+    events.add(new Event(now + nanos, order++, action));
+  }
+
+  /** Lets time pass. */
+  void pass(Duration time) {
+    long end = now + time.toNanos();
+    while (!events.isEmpty() && events.peek().at() <= end) {
+      Event next = events.remove();
+      now = next.at();
+      next.action().run();
+    }
+    now = end;
+  }
+
+  void divide(boolean divided) {
+    isDivided = divided;
+    peers.forEach(Peer::gossip);
+  }
+
+  private boolean isFar(int one, int other) {
+    return isDivided && one % 2 != other % 2;
+  }
+
+  /** The members as some nodes see them. */
+  private final class View {
+    final int number;
+    final Map<String, Member> members = new HashMap<>();
+    Catalog catalog = Catalog.EMPTY;
+    boolean isOld;
+
+    View(int number) {
+      this.number = number;
+      later(LOOK, this::lookAgain);
+    }
+
+    private void lookAgain() {
+      show();
+      later(LOOK, this::lookAgain);
+    }
+
+    void hear(Peer peer) {
+      Member last = members.get(peer.name);
+      if (peer.status == null || (isFar(number, peer.number) && last == null)) {
+        return;
+      }
+      // Who is far has failed, with the tags that were seen last.
+      Member next =
+          isFar(number, peer.number)
+              ? new Member(last.name(), last.addr(), last.port(), last.tags(), MemberStatus.FAILED)
+              : peer.member();
+      if (!next.equals(members.put(peer.name, next)) && !isOld) {
+        isOld = true;
+        later(250 * MILLIS, this::show);
+      }
+    }
+
+    /** Each node looks at the members from time to time. */
+    private void show() {
+      isOld = false;
+      catalog = catalog.update(List.copyOf(members.values()));
+      for (int i = number; i < peers.size(); i += views.size()) {
+        peers.get(i).look();
+      }
+    }
+  }
+
+  /** What a node has on its disk. */
+  private static final class Disk extends RecordFiles {
+    private String own = "{}";
+    private Runnable onWait = () -> {};
+    private final Map<String, NodeRecord> copies = new HashMap<>();
+
+    Disk() {
+      super(new FileStore(Clock.systemUTC(), warning -> {}), Path.of("unused"), LOG);
+    }
+
+    Disk(Disk from) {
+      this();
+      own = from.own;
+      copies.putAll(from.copies);
+    }
+
+    @Override
+    OwnRecord own(RandomGenerator random) {
+      return new OwnRecord(JsonValue.parse(own).asObject(), random);
+    }
+
+    @Override
+    void keep(OwnRecord record, boolean isUrgent) {
+      own = record.text();
+      if (!isUrgent) {
+        onWait.run();
+      }
+    }
+
+    @Override
+    void read(NodeRecords into) {
+      copies.values().forEach(record -> into.restore(record, Instant.now()));
+    }
+
+    @Override
+    void write(NodeRecords records, Set<String> present) {
+      copies.clear();
+      records.all().forEach(record -> copies.put(record.node(), record));
+    }
+  }
+
+  /** A node with an agent, and with serf-handler most of the time. */
+  final class Peer implements RecordExchange.Sender {
+    final int number;
+    String name;
+
+    /** Receives the messages if no serf-handler runs. */
+    Consumer<JsonObject> other = message -> {};
+
+    /** What its serf-handler has registered. */
+    final SortedMap<String, RecordedService> services = new TreeMap<>();
+
+    /** The tags that the agent has now. */
+    final Map<String, String> tags = new TreeMap<>();
+
+    /** Null before it joins. */
+    MemberStatus status;
+
+    /** What serf-handler told last. */
+    SortedMap<String, RecordedService> told = new TreeMap<>();
+
+    NodeRecords records = new NodeRecords(() -> now);
+    private Disk disk = new Disk();
+    private RecordExchange exchange;
+    private long workAt;
+    private long nextTag;
+
+    /** Whether an older version runs. */
+    boolean isOlder;
+
+    /** Whether a script blocks the event stream of its agent. */
+    boolean runsScript;
+
+    /** Whether it acts like the release that sends every short message as a packet only. */
+    boolean lacksTcpFallback;
+
+    private long startedAt;
+
+    Peer(int number) {
+      this.number = number;
+      this.name = "n" + number;
+    }
+
+    Member member() {
+      return new Member(name, InetAddress.getLoopbackAddress(), 1 + number, tags, status);
+    }
+
+    boolean seesOlderNodes() {
+      return exchange.olderNodesIn() == 0;
+    }
+
+    boolean needsMessages() {
+      return exchange.isNeeded();
+    }
+
+    boolean runs() {
+      return exchange != null;
+    }
+
+    void gossip() {
+      for (View view : views) {
+        later(random.nextLong(1_000 * MILLIS), () -> view.hear(this));
+      }
+    }
+
+    /** The agent joins, without any tags, and serf-handler starts. */
+    void join() {
+      status = MemberStatus.ALIVE;
+      tags.clear();
+      gossip();
+      start();
+    }
+
+    void leave() {
+      stop();
+      status = MemberStatus.LEFT;
+      gossip();
+    }
+
+    void start() {
+      records = new NodeRecords(() -> now);
+      exchange = new RecordExchange(this, records, disk, () -> now, random);
+      nextTag = now;
+      startedAt = now;
+      later(random.nextLong(300 * MILLIS), this::look);
+      // All versions ask the others for their state when they start.
+      isOlder = false;
+      RecordExchange started = exchange;
+      later(
+          random.nextLong(50 * MILLIS * peers.size()),
+          () -> {
+            if (exchange == started) {
+              peers.forEach(this::tellStart);
+            }
+          });
+    }
+
+    /** An older version starts instead, which knows neither the messages nor the tag. */
+    void goBack() {
+      stop();
+      isOlder = true;
+      peers.forEach(this::tellStart);
+    }
+
+    private void tellStart(Peer other) {
+      if (!isFar(number, other.number)) {
+        later(
+            other == this ? 0 : random.nextLong(500 * MILLIS),
+            () -> {
+              if (other.exchange != null && !other.runsScript) {
+                other.exchange.started(name);
+                other.wake(0);
+              }
+            });
+      }
+    }
+
+    /** Returns whether others know that serf-handler has started, and which version it is. */
+    boolean isKnown() {
+      return now - startedAt > 60_000 * MILLIS;
+    }
+
+    /** Ends serf-handler in the middle of whatever it does. */
+    void stop() {
+      exchange = null;
+    }
+
+    RecordExchange exchange() {
+      return exchange;
+    }
+
+    /** Sets what runs whenever it waits for its disk. */
+    void onDisk(Runnable action) {
+      disk.onWait = action;
+    }
+
+    void loseFiles() {
+      disk = new Disk();
+    }
+
+    /** Gets the disk of another machine. */
+    void clone(Peer from) {
+      disk = new Disk(from.disk);
+    }
+
+    /** Somebody sets tags by hand. */
+    void set(String tag, List<String> entries) {
+      tags.put(tag, String.join(",", entries));
+      gossip();
+      update();
+    }
+
+    List<String> entries(String tag) {
+      return ServiceRegistration.entries(tags.getOrDefault(tag, ""));
+    }
+
+    private void look() {
+      if (exchange != null) {
+        exchange.see(name, view().catalog);
+        update();
+      }
+    }
+
+    private View view() {
+      return views.get(number % views.size());
+    }
+
+    Catalog shown() {
+      return records.apply(view().catalog);
+    }
+
+    void register(String place, RecordedService service) {
+      services.put(place, service);
+      update();
+    }
+
+    /** Tells the others of all services, and sets the tags once in five seconds. */
+    void update() {
+      if (exchange == null) {
+        return;
+      }
+      told = new TreeMap<>();
+      List<String> named = new ArrayList<>();
+      List<String> down = new ArrayList<>();
+      for (String entry : entries("svc")) { // Those of others stay.
+        if (!services.containsKey(entry) && !entry.startsWith("shop/")) {
+          boolean isDown = entries("down").contains(entry);
+          named.add(entry);
+          down.addAll(isDown ? List.of(entry) : List.of());
+          told.put(entry, service(isDown ? State.FAILS : State.WORKS, true, "", List.of()));
+        }
+      }
+      int left = NAMED;
+      for (Map.Entry<String, RecordedService> one : services.entrySet()) {
+        RecordedService service = one.getValue();
+        boolean isNamed = left-- > 0;
+        if (isNamed) {
+          named.add(one.getKey());
+          down.addAll(service.state().isDown() ? List.of(one.getKey()) : List.of());
+        }
+        told.put(
+            one.getKey(),
+            new RecordedService(
+                service.state(), isNamed, service.reason(), service.since(), service.metadata()));
+      }
+      String hash = exchange.update(told);
+      Map<String, String> next = new TreeMap<>();
+      next.put("svc", String.join(",", named));
+      next.put("down", String.join(",", down));
+      next.put(Node.RECORD, hash);
+      next.values().removeIf(String::isEmpty);
+      if (!next.equals(tags)) {
+        if (now >= nextTag) {
+          nextTag = now + 5_000 * MILLIS;
+          tags.clear();
+          tags.putAll(next);
+          gossip();
+        } else {
+          later(nextTag - now, this::update);
+        }
+      }
+      wake(0);
+    }
+
+    private void wake(long nanos) {
+      long at = now + Math.max(nanos, MILLIS / 20);
+      if (nanos < Duration.ofDays(1).toNanos() && (workAt <= now || at < workAt)) {
+        workAt = at;
+        later(
+            at - now,
+            () -> {
+              if (workAt == at && exchange != null) {
+                workAt = 0;
+                wake(exchange.work());
+              }
+            });
+      }
+    }
+
+    @Override
+    public boolean isBlockedByScript() {
+      return runsScript;
+    }
+
+    @Override
+    public void send(Collection<Member> members, byte[] message) {
+      send(members, message, message.length <= maxPacket());
+    }
+
+    @Override
+    public void sendOverTcp(Collection<Member> members, byte[] message) {
+      if (!lacksTcpFallback) {
+        send(members, message, /* isPacket= */ false);
+      }
+    }
+
+    private void send(Collection<Member> members, byte[] message, boolean isPacket) {
+      for (Member member : members) {
+        Peer to = peers.get(member.port() - 1);
+        connections += isPacket ? 0 : 1;
+        messages++;
+        bytes += message.length + (isPacket ? 150 : 500);
+        boolean arrives =
+            isPacket
+                ? random.nextDouble() >= loss && message.length <= pathMtu.applyAsInt(this, to)
+                : !isTcpBlocked;
+        if (arrives && !isFar(number, to.number)) {
+          later(random.nextLong(maxDelay) + MILLIS / 5, () -> to.receive(message));
+        }
+      }
+    }
+
+    /** Gets a message from somebody. */
+    void receive(JsonObject message) {
+      receive(RecordMessage.write(message));
+    }
+
+    private void receive(byte[] message) {
+      if (exchange == null) {
+        other.accept(message(message));
+      } else if (status == MemberStatus.ALIVE && !runsScript) {
+        exchange.received(message);
+        wake(0);
+      }
+    }
+
+    @Override
+    public int maxPacket() {
+      return 1_200;
+    }
+
+    @Override
+    public boolean works() {
+      return status == MemberStatus.ALIVE;
+    }
+
+    @Override
+    public boolean hasFailed() {
+      return false;
+    }
+  }
+
+  static RecordedService service(State state, boolean isInTags, String reason, List<String> tags) {
+    return new RecordedService(
+        state, isInTags, reason, 0, new InstanceMetadata(new ServiceMetadata(tags, Map.of())));
+  }
+
+  private static JsonObject message(byte[] sent) {
+    return RecordMessage.read(RecordMessage.text(sent));
+  }
+}

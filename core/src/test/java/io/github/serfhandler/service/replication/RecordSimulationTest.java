@@ -1,0 +1,200 @@
+package io.github.serfhandler.service.replication;
+
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.service.replication.RecordFleet.Peer;
+import io.github.serfhandler.service.replication.RecordedService.State;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * A fleet with random changes, lost and late messages, tags that arrive late or are set by hand, a
+ * divided network, nodes that restart, leave, return and join, and older versions. In the end all
+ * nodes must show what each one runs.
+ *
+ * <p>The time grows with the square of the nodes. For 1,000, at six minutes a seed: {@code
+ * _JAVA_OPTIONS='-Xmx10g -XX:TieredStopAtLevel=4' mvn -q -pl core -am test
+ * -Dtest=RecordSimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dnodes=1000 -Dseeds=2
+ * -Dsteps=20 -Dminutes=5}.
+ */
+class RecordSimulationTest {
+  private static final int NODES = Integer.getInteger("nodes", 6);
+
+  /** How long nothing changes before the nodes are compared. */
+  private static final Duration REST = Duration.ofMinutes(Integer.getInteger("minutes", 120));
+
+  /** Does not fit into a packet. */
+  private static final String LONG =
+      new Random(1).ints(1_500, 'a', 'z').mapToObj(Character::toString).collect(joining());
+
+  private RecordFleet fleet;
+  private Random random;
+
+  private static LongStream seeds() {
+    return LongStream.range(0, Integer.getInteger("seeds", 8));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  @Tag("slow")
+  void allShowWhatEachNodeRuns(long seed) {
+    fleet = new RecordFleet(NODES, seed);
+    random = fleet.random;
+    fleet.loss = random.nextInt(3) * 0.2;
+    fleet.maxDelay = 300 * RecordFleet.MILLIS;
+    for (Peer peer : fleet.peers) {
+      for (int i = 0; i < 3; i++) {
+        change(peer);
+      }
+      if (peer.number % 5 < 4) { // The others join later.
+        peer.join();
+      }
+    }
+    for (int i = 0; i < Integer.getInteger("steps", 300); i++) {
+      change(i);
+      fleet.pass(Duration.ofMillis(random.nextInt(i % 10 == 0 ? 60_000 : 600)));
+    }
+    fleet.divide(false);
+    fleet.pass(REST);
+    check();
+    for (Peer peer : fleet.peers) {
+      if (peer.status == MemberStatus.ALIVE && !peer.runs()) {
+        peer.start();
+      }
+    }
+    fleet.pass(REST);
+    check();
+  }
+
+  /** The first steps have each kind of change once. */
+  private void change(int step) {
+    Peer peer = fleet.peers.get(random.nextInt(NODES));
+    int what = step <= 10 ? 10 - step : random.nextInt(60);
+    if (peer.status != MemberStatus.ALIVE) {
+      peer.join();
+    }
+    if (what == 0) {
+      peer.leave();
+    } else if (what == 1) {
+      fleet.divide(!fleet.isDivided);
+    } else if (what < 5) {
+      if (peer.runs() && peer.isKnown()) {
+        peer.stop();
+      } else if (!peer.runs()) {
+        peer.start();
+      }
+    } else if (what == 5) {
+      boolean losesFiles = random.nextBoolean();
+      for (Peer one : fleet.peers) {
+        if (one.runs()) {
+          one.stop();
+          if (losesFiles) {
+            one.loseFiles();
+          }
+          one.start();
+        }
+      }
+    } else if (what == 6) {
+      peer.goBack();
+    } else if (what < 10) {
+      changeByHand(peer);
+    } else if (what < 40) {
+      change(peer);
+    }
+  }
+
+  private void changeByHand(Peer peer) {
+    String tag = random.nextBoolean() ? "svc" : "down";
+    List<String> entries = new ArrayList<>(peer.entries(tag));
+    List<String> known = peer.entries("svc");
+    if (!entries.isEmpty() && random.nextInt(3) == 0) {
+      entries.remove(random.nextInt(entries.size()));
+    } else if (tag.equals("svc")) {
+      entries.add("hand/s" + random.nextInt(3) + ":" + (7000 + random.nextInt(2)));
+    } else if (!known.isEmpty()) {
+      entries.add(known.get(random.nextInt(known.size())));
+    }
+    peer.set(tag, entries.stream().distinct().toList());
+  }
+
+  private void change(Peer peer) {
+    String place = "shop/s" + random.nextInt(6) + ":" + (8000 + random.nextInt(2));
+    if (random.nextInt(3) == 0) {
+      peer.services.remove(place);
+      peer.update();
+      return;
+    }
+    State state = State.values()[random.nextInt(State.values().length)];
+    String tag = (random.nextInt(5) == 0 ? LONG : "x") + random.nextInt();
+    String reason = state.isDown() ? "why " + random.nextInt() : "";
+    peer.register(place, RecordFleet.service(state, false, reason, List.of(tag)));
+  }
+
+  /**
+   * Compares what all nodes show of each. Where serf-handler does not run, what one knows of the
+   * record that the tags name, all must know.
+   */
+  private void check() {
+    List<Peer> running =
+        fleet.peers.stream().filter(one -> one.status == MemberStatus.ALIVE && one.runs()).toList();
+    for (Peer other : fleet.peers) {
+      if (other.status != MemberStatus.ALIVE || other.isOlder) {
+        continue;
+      }
+      Optional<String> hash = Optional.ofNullable(other.tags.get(Node.RECORD));
+      Map<String, String> expected = other.runs() ? expected(other) : null;
+      if (expected == null) {
+        Peer first =
+            running.stream()
+                .filter(one -> one.records.get(other.name).map(NodeRecord::hash).equals(hash))
+                .findFirst()
+                .orElse(null);
+        if (first == null) {
+          continue;
+        }
+        expected = shown(first, other);
+      }
+      for (Peer one : running) {
+        assertThat(shown(one, other))
+            .as("what %s shows of %s, which runs: %s", one.name, other.name, other.runs())
+            .isEqualTo(expected);
+      }
+    }
+  }
+
+  private static Map<String, String> shown(Peer by, Peer other) {
+    Node node = by.shown().node(other.name).orElseThrow();
+    Map<String, String> shown = new TreeMap<>();
+    for (ServiceRegistration one : node.services()) {
+      shown.put(
+          one.toString(),
+          (one.down() ? "down " : "") + one.reason() + one.metadata().labels().tags());
+    }
+    return shown;
+  }
+
+  private static Map<String, String> expected(Peer peer) {
+    Map<String, String> expected = new TreeMap<>();
+    peer.told.forEach(
+        (place, service) ->
+            expected.put(
+                place,
+                (service.state().isDown() ? "down " : "")
+                    + service.reason()
+                    + service.metadata().labels().tags()));
+    return expected;
+  }
+}

@@ -1,0 +1,240 @@
+package io.github.serfhandler.source.watch;
+
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.cluster.rollout.Rollout;
+import io.github.serfhandler.cluster.rollout.RolloutCoordinator;
+import io.github.serfhandler.cluster.rollout.RolloutQueue;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Entry;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.KeyLimit;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Trust;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.UpdateValidator;
+import io.github.serfhandler.config.publish.Broadcaster;
+import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.config.publish.SigningKey;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.source.ConfigSource;
+import io.github.serfhandler.source.DeletePolicy;
+import io.github.serfhandler.source.SourceEntry;
+import io.github.serfhandler.source.SourceException;
+import io.github.serfhandler.source.ValueFormat;
+import io.github.serfhandler.testing.RecordingLog;
+import io.github.serfhandler.testkit.ManualClock;
+import io.github.serfhandler.util.WorkerThread;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+
+/**
+ * A node with a copy of the configuration that follows a store. Its clock is manual and it sends
+ * nothing.
+ */
+final class WatchingNode implements AutoCloseable {
+  final Replica replica;
+  final SourceWatcher follower;
+  private final Optional<RolloutQueue> rollouts;
+  private final BiFunction<ConfigSource, List<SourceWatcher>, SourceWatcher> opener;
+
+  /** The keys that were sent. */
+  final List<Key> sent = new ArrayList<>();
+
+  private final RecordingLog log = new RecordingLog();
+  final List<String> lines = log.lines();
+  private final SerfClient client = SerfClient.open(SerfClientOptions.builder().build());
+  private final ManualClock clock = ManualClock.create();
+  private long now;
+
+  /** How many keys the stores that are followed from now on may have. */
+  int maxKeys = KeyLimit.inMemory();
+
+  WatchingNode(Path directory, ConfigSource source, DeletePolicy deletes) {
+    this(directory, source, deletes, UpdateValidator.ACCEPT_ALL, Optional.empty());
+  }
+
+  /**
+   * Creates a node.
+   *
+   * @param signer signs the updates, and is the only one that the node trusts
+   */
+  WatchingNode(
+      Path directory,
+      ConfigSource source,
+      DeletePolicy deletes,
+      UpdateValidator rules,
+      Optional<SigningKey.Pair> signer) {
+    this(directory, source, deletes, rules, signer, Optional.empty());
+  }
+
+  /**
+   * Creates a node that publishes changes in turns.
+   *
+   * @param host leads the rollouts; empty to publish to all nodes at once
+   */
+  WatchingNode(
+      Path directory,
+      ConfigSource source,
+      DeletePolicy deletes,
+      UpdateValidator rules,
+      Optional<SigningKey.Pair> signer,
+      Optional<RolloutCoordinator.Host> host) {
+    FileStore files = new FileStore(Clock.systemUTC(), lines::add);
+    ConfigStore store = new ConfigStore(directory, files, clock, 2, lines::add);
+    Trust trust = Trust.of(signer.stream().map(SigningKey.Pair::publicKey).toList());
+    replica = new Replica(store, trust, rules);
+    Optional<SigningKey> key = signer.map(pair -> SigningKey.parse(pair.text()));
+    rollouts =
+        host.map(
+            leader ->
+                new RolloutQueue(
+                    leader,
+                    new RolloutCoordinator.Options(
+                        Rollout.SOAK, Rollout.TIMEOUT, Publisher.Limits.DEFAULT, key),
+                    replica));
+    WorkerThread worker = new WorkerThread();
+    Sources.PublishSettings settings = new Sources.PublishSettings(deletes, key, rollouts);
+    Publisher publisher = new Publisher(client, Publisher.Limits.DEFAULT);
+    Broadcaster broadcaster =
+        new Broadcaster() {
+          @Override
+          public void requireSendable(Update update) {
+            var unused = publisher.messageOf(update, "node1", false);
+          }
+
+          @Override
+          public void send(Key key) {
+            sent.add(key);
+          }
+        };
+    opener =
+        (other, preferred) -> {
+          Path file =
+              directory.resolve("watch/" + (preferred.isEmpty() ? "memory" : "other") + ".json");
+          SourceSnapshot snapshot = new SourceSnapshot(other.name(), files, file, maxKeys);
+          snapshot.load().ifPresent(lines::add);
+          SourceWatcher opened =
+              new SourceWatcher(
+                  other,
+                  snapshot,
+                  replica,
+                  broadcaster,
+                  worker,
+                  settings,
+                  preferred,
+                  () -> now,
+                  log);
+          replica.addListener(opened);
+          return opened;
+        };
+    follower = opener.apply(source, List.of());
+  }
+
+  /** Follows another store as well, of which the first one is preferred. */
+  SourceWatcher follow(ConfigSource other) {
+    return opener.apply(other, List.of(follower));
+  }
+
+  /** Lists the store. */
+  void list() throws SourceException, InterruptedException {
+    Duration unused = follower.follow();
+  }
+
+  /** Reports changes, as a store with change notifications does. */
+  void report(SourceEntry... changes) throws InterruptedException {
+    follower.changes().found(List.of(changes));
+  }
+
+  void advance(Duration time) {
+    now += time.toNanos();
+    var unused = clock.advance(time);
+  }
+
+  /** Advances the time until all pending keys are compared. */
+  void settle() throws InterruptedException {
+    for (int i = 0; i < 20; i++) {
+      advance(Duration.ofMinutes(11));
+      recheck();
+    }
+  }
+
+  /** Compares the keys that are due now. */
+  void recheck() throws InterruptedException {
+    for (int i = 0; i < 10; i++) {
+      long unused = follower.recheck(1);
+    }
+  }
+
+  /** Leads the rollouts until none is left. */
+  void leadRollouts() throws InterruptedException {
+    for (long wait = 0; wait < WorkerThread.NEVER; ) {
+      wait = rollouts.orElseThrow().step();
+    }
+  }
+
+  long count(String counter) {
+    return follower.status().json().member(counter).map(JsonValue::asLong).orElse(0L);
+  }
+
+  /** Receives an update that another node published. */
+  void receive(String name, long version, String json) throws InterruptedException {
+    Key place = Key.parse(name);
+    byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
+    var unused = replica.apply(Update.of(place, version, ValueFormat.JSON.parse(bytes)), "event");
+  }
+
+  /** Receives a deletion that another node published. */
+  void receiveDeletion(String name, long version) throws InterruptedException {
+    var unused = replica.apply(Update.of(Key.parse(name), version, Optional.empty()), "event");
+  }
+
+  /** Receives the newest version of a key from another node, which follows a store. */
+  void receive(String name, WatchingNode from) throws InterruptedException {
+    for (Update update : from.newest(name).stream().toList()) {
+      var unused = replica.apply(update, Entry.STORE + "event");
+    }
+  }
+
+  /** Returns the newest version of a key; empty if there is none. */
+  Optional<Update> newest(String name) throws InterruptedException {
+    Key place = Key.parse(name);
+    return replica.newest(place);
+  }
+
+  /** Returns the content as compact JSON; {@code ""} if the key is deleted or was never there. */
+  String content(String name) throws InterruptedException {
+    return newest(name).flatMap(Update::content).map(content -> content.compact()).orElse("");
+  }
+
+  boolean isDeleted(String name) throws InterruptedException {
+    return newest(name).map(Update::isDeletion).orElse(false);
+  }
+
+  long version(String name) throws InterruptedException {
+    return newest(name).map(update -> update.version().number()).orElse(-1L);
+  }
+
+  /** Returns the logged warnings. */
+  List<String> warnings() {
+    List<String> found = new ArrayList<>();
+    for (String line : lines) {
+      if (line.startsWith("WARNING ")) {
+        found.add(line.substring("WARNING ".length()));
+      }
+    }
+    return found;
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}
