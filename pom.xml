@@ -400,6 +400,17 @@
             <configuration>
               <doclint>none</doclint>
               <quiet>true</quiet>
+              <groups>
+                <group>
+                  <title>Public API</title>
+                  <packages>io.github.serfhandler.client:io.github.serfhandler.handler:io.github.serfhandler.handlertest:io.github.serfhandler.json:io.github.serfhandler.output:io.github.serfhandler.process</packages>
+                </group>
+                <group>
+                  <title>Internal, except for the types that the public API exposes</title>
+                  <packages>io.github.serfhandler.*</packages>
+                </group>
+              </groups>
+              <bottom>The public API consists of the packages client, handler, handlertest and json without their sub-packages, SerfHandlerProgram, ConfigSource, ConfigSourceProvider, and the types that these expose. Everything else is internal and can change in any release.</bottom>
             </configuration>
             <executions>
               <execution>
