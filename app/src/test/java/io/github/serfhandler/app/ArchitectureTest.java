@@ -16,8 +16,8 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.github.serfhandler.app.agent.LocalConfiguration;
 import io.github.serfhandler.app.settings.ConfigStoreSettings;
-import io.github.serfhandler.app.wiring.LocalConfiguration;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.handler.LocalNode;
 import io.github.serfhandler.json.JsonValue;
@@ -153,7 +153,7 @@ class ArchitectureTest {
   static final ArchRule A_PROCESS_HAS_ONE_LOCAL_CONFIGURATION =
       noClasses()
           .that()
-          .haveNameNotMatching(".*\\.Resident")
+          .haveNameNotMatching(".*\\.Daemon")
           .should()
           .callConstructor(LocalConfiguration.class);
 

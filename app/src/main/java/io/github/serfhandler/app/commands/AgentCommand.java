@@ -1,5 +1,7 @@
 package io.github.serfhandler.app.commands;
 
+import io.github.serfhandler.app.agent.AgentLock;
+import io.github.serfhandler.app.agent.Daemon;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
@@ -9,6 +11,7 @@ import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.commands.cluster.MembersCommand;
 import io.github.serfhandler.app.commands.service.UnitCommand;
 import io.github.serfhandler.app.dev.DevCluster;
+import io.github.serfhandler.app.doctor.SettingsCheck;
 import io.github.serfhandler.app.handlers.Handlers;
 import io.github.serfhandler.app.handlers.Stores;
 import io.github.serfhandler.app.settings.FileSetting;
@@ -74,11 +77,11 @@ final class AgentCommand {
       throw new UsageException("the private agents of --dev need no key; leave --rpc-auth out");
     }
     if (invocation.value(CHECK)) {
-      Resident.Work work = Resident.checked(now -> work(now, providers), invocation.settings());
+      Daemon.Work work = Daemon.checked(now -> work(now, providers), invocation.settings());
       work.close();
       SettingsCheck.requireServicesFit(invocation.settings());
       if (UnitCommand.isInUnit(System.getenv())) { // In ExecReload, as the user of the service.
-        Resident.requireWritable(invocation.settings());
+        Daemon.requireWritable(invocation.settings());
       }
       SettingsCheck.warnings(invocation.settings(), work.files(), invocation.configStore())
           .forEach(invocation::warn);
@@ -115,7 +118,7 @@ final class AgentCommand {
       startHandlers(cluster);
     }
     int status =
-        Resident.run(
+        Daemon.run(
             invocation,
             settings,
             stop,
@@ -151,13 +154,13 @@ final class AgentCommand {
         : own.with(listen, DevCluster.freeAddress(port), "--dev");
   }
 
-  private static Resident.Work work(Settings settings, List<HandlerProvider> providers) {
+  private static Daemon.Work work(Settings settings, List<HandlerProvider> providers) {
     System.Logger log = System.getLogger(Handlers.class.getPackageName());
     SerfHandlerProxy proxy =
         settings.value(SettingsTable.EVENTS)
             ? Handlers.load(settings, providers, /* isResident= */ true, log::log)
             : null;
-    return new Resident.Work(FileSetting.specs(settings), proxy, Stores.of(settings), true);
+    return new Daemon.Work(FileSetting.specs(settings), proxy, Stores.of(settings), true);
   }
 
   private static DevCluster start(Invocation invocation, StopSignal stop)

@@ -6,10 +6,10 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.StandardStreams;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.doctor.Doctor;
 import io.github.serfhandler.app.doctor.Findings;
 import io.github.serfhandler.app.doctor.Findings.Check;
-import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.client.SafeText;
 import java.time.Clock;
 import java.util.List;
@@ -37,7 +37,7 @@ final class DoctorCommand {
                 invocation.configStore(),
                 environment,
                 Clock.systemUTC(),
-                new RunningAgent(invocation.settings())::isRunning)
+                new AgentClient(invocation.settings())::isRunning)
             .examine();
     boolean colour = StandardStreams.outWantsColour(environment);
     Rows rows = new Rows("result", "subject", "finding", "remedy");

@@ -5,9 +5,9 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.commands.config.ProductNodes;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfClient;
@@ -113,11 +113,11 @@ final class EtcdCommand implements Command.Work {
 
   private static void publish(EtcdChange change, Update update, Invocation invocation)
       throws InterruptedException {
-    try (SerfClient client = Wiring.client(invocation.settings())) {
+    try (SerfClient client = Factories.client(invocation.settings())) {
       ProductNodes fleet = new ProductNodes(client, invocation);
       ProductNodes.Answers answers =
           ask(update.key(), fleet, invocation).knowing(Optional.of(update.version()));
-      Optional<Version> newest = answers.newest(update.key(), Wiring.trust(invocation.settings()));
+      Optional<Version> newest = answers.newest(update.key(), Factories.trust(invocation.settings()));
       LastChange locked = change.isV3() ? null : remember(update, invocation);
       try {
         Update numbered = aboveNodes(update, newest);
@@ -155,7 +155,7 @@ final class EtcdCommand implements Command.Work {
     try {
       Update signed = fleet.sign(update, answers);
       // Each run would make up another fleet.
-      return Wiring.signingKey(settings)
+      return Factories.signingKey(settings)
           .filter(key -> fleet.identity(answers).isEmpty())
           .map(key -> key.withoutFleet().sign(update))
           .orElse(signed);

@@ -2,11 +2,11 @@ package io.github.serfhandler.app.commands;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.app.commands.cluster.MembersCommand;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.settings.ConfigStoreSettings;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.wiring.RunningAgent;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ProductSubscription;
@@ -70,7 +70,7 @@ final class ForkedNode implements LocalNode {
     if (pass != null) {
       return pass.members();
     }
-    try (SerfClient client = Wiring.client(settings)) {
+    try (SerfClient client = Factories.client(settings)) {
       return client.members();
     }
   }
@@ -117,14 +117,14 @@ final class ForkedNode implements LocalNode {
         new ArrayList<>(settings.get(SettingsTable.PRODUCTS).orElseGet(self::products));
     if (products.contains(ProductSubscription.ALL)
         || settings.value(SettingsTable.OBSERVE).contains(ProductSubscription.ALL)) {
-      return Wiring.products(settings).subscription(Catalog.of(members()), self.name(), Set.of());
+      return Factories.products(settings).subscription(Catalog.of(members()), self.name(), Set.of());
     }
     // Updating the files reports illegal names in the tag.
     products.removeIf(product -> !NameRules.isLegal(product));
     if (products.isEmpty() && settings.get(SettingsTable.PRODUCTS).isEmpty()) {
       // The tag may be missing by mistake; agent keeps the last products, too.
       Notices notices = new Notices();
-      products.addAll(Discovery.lastProducts(confDir(), Wiring.store(notices), notices));
+      products.addAll(Discovery.lastProducts(confDir(), Factories.store(notices), notices));
     }
     return ProductSubscription.of(products, settings.value(SettingsTable.OBSERVE));
   }
@@ -140,10 +140,10 @@ final class ForkedNode implements LocalNode {
   public synchronized Replica replica() {
     Replica known = replica;
     if (known == null) {
-      boolean hasAgent = new RunningAgent(settings).isRunning();
+      boolean hasAgent = new AgentClient(settings).isRunning();
       Path commands = confDir().resolve(StateFile.FOLDER).resolve(ChangeCommands.STATUS_FILE);
       ShownConfiguration files = new ShownConfiguration(hasAgent);
-      known = Wiring.forkedReplica(settings, store(), files, !(hasAgent && Files.exists(commands)));
+      known = Factories.forkedReplica(settings, store(), files, !(hasAgent && Files.exists(commands)));
       known.effects(files);
       replica = known;
     }

@@ -9,10 +9,10 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.commands.config.ProductNodes;
+import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.text.NodeReasons;
-import io.github.serfhandler.app.wiring.ClusterReport;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
@@ -114,7 +114,7 @@ final class OnceCommand {
 
   /** Returns this node's name and Serf port if the job runs here. */
   private static Optional<String> nodeIfChosen(Invocation invocation, Key job) {
-    try (SerfClient client = Wiring.client(invocation.settings())) {
+    try (SerfClient client = Factories.client(invocation.settings())) {
       ProductNodes fleet = new ProductNodes(client, invocation);
       SortedSet<String> nodes = fleet.of(job.product());
       boolean isDry = invocation.value(DRY_RUN);

@@ -1,16 +1,17 @@
 package io.github.serfhandler.app.commands;
 
+import io.github.serfhandler.app.agent.Daemon;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.commands.cluster.MembersCommand;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.text.LineDiff;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
@@ -56,11 +57,11 @@ final class RenderCommand {
     }
     return invocation.value(ONCE)
         ? MembersCommand.run(invocation, invocation.settings())
-        : Resident.run(invocation, RenderCommand::work, work -> "");
+        : Daemon.run(invocation, RenderCommand::work, work -> "");
   }
 
-  private static Resident.Work work(Settings settings) {
-    return new Resident.Work(FileSetting.specs(settings), null, Map.of(), false);
+  private static Daemon.Work work(Settings settings) {
+    return new Daemon.Work(FileSetting.specs(settings), null, Map.of(), false);
   }
 
   /**
@@ -70,12 +71,12 @@ final class RenderCommand {
    */
   private static int showChanges(Invocation invocation) {
     Settings settings = invocation.settings();
-    FileStore store = Wiring.store(invocation::warn);
+    FileStore store = Factories.store(invocation::warn);
     List<FileSpec> files = FileSetting.specs(settings);
     Discovery discovery =
-        Wiring.discovery(settings, files, store, invocation.configStore(), invocation::warn);
+        Factories.discovery(settings, files, store, invocation.configStore(), invocation::warn);
     Snapshot snapshot;
-    try (SerfClient client = Wiring.client(settings)) {
+    try (SerfClient client = Factories.client(settings)) {
       discovery.measure(NodeDistances.once(client::coordinate));
       snapshot = discovery.preview(client.stats().agentName(), client.members());
     }

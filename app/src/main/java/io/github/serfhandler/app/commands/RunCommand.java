@@ -5,10 +5,10 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StopSignal;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.KeySelector;
@@ -91,7 +91,7 @@ final class RunCommand {
           }
           try {
             return new Supervisor(
-                    confDir, Wiring.store(invocation::warn), child, options, invocation::report)
+                    confDir, Factories.store(invocation::warn), child, options, invocation::report)
                 .run();
           } catch (RenderException e) {
             throw new FailedException(String.valueOf(e.getMessage()), e);

@@ -1,12 +1,13 @@
 package io.github.serfhandler.app.commands;
 
+import io.github.serfhandler.app.agent.Daemon;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.handlers.Stores;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
-import io.github.serfhandler.app.wiring.SettingsReview;
+import io.github.serfhandler.app.settings.validation.SettingsReview;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.SerfHandlerProxy;
@@ -71,14 +72,14 @@ final class WatchCommands {
       Invocation invocation, String name, BiFunction<Settings, String, ConfigSource> opener)
       throws IOException, InterruptedException {
     String agent = invocation.settings().text(SettingsTable.RPC_ADDR);
-    return Resident.run(
+    return Daemon.run(
         invocation,
         settings -> {
           ConfigSource source = opener.apply(settings, invocation.argument(0).orElse(""));
           SerfHandlerProxy proxy = new SerfHandlerProxy();
           proxy.register(SerfHandlerProxy.DEFAULT, new ConfigHandler());
           String shortName = name.substring(name.indexOf(' ') + 1);
-          return new Resident.Work(List.of(), proxy, Map.of(shortName, source), false);
+          return new Daemon.Work(List.of(), proxy, Map.of(shortName, source), false);
         },
         work -> {
           String store = SafeText.escape(work.sources().values().iterator().next().name());

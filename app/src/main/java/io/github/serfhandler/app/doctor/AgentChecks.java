@@ -1,8 +1,8 @@
 package io.github.serfhandler.app.doctor;
 
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.AgentStats;
@@ -25,7 +25,7 @@ final class AgentChecks {
 
   /** Checks the agent; returns nothing if it does not answer. */
   static Optional<Report> run(Settings settings, Findings found) {
-    try (SerfClient client = SerfClient.connect(Wiring.options(settings))) {
+    try (SerfClient client = SerfClient.connect(Factories.options(settings))) {
       Report report = new Report(client.stats(), client.members());
       found.ok("agent", "answers at " + settings.text(SettingsTable.RPC_ADDR));
       boolean hasKey = settings.get(SettingsTable.RPC_AUTH).isPresent();

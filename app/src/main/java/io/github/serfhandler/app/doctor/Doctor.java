@@ -1,12 +1,12 @@
 package io.github.serfhandler.app.doctor;
 
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.handlers.Stores;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FileRights;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.wiring.RunningAgent;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.config.ConfigStore;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ public final class Doctor {
   private final Map<String, String> environment;
   private final Clock clock;
   private final LongPredicate isAgent;
-  private final RunningAgent resident;
+  private final AgentClient resident;
   private final Findings found = new Findings();
 
   /**
@@ -42,7 +42,7 @@ public final class Doctor {
     this.environment = environment;
     this.clock = clock;
     this.isAgent = isAgent;
-    this.resident = new RunningAgent(settings);
+    this.resident = new AgentClient(settings);
   }
 
   /** Runs the checks; what others depend on comes first. */
@@ -70,7 +70,7 @@ public final class Doctor {
     run("permissions", () -> ForeignCode.run(settings, environment, found));
     Optional<AgentChecks.Report> report = AgentChecks.run(settings, found);
     Catalog catalog =
-        Wiring.records(settings)
+        Factories.records(settings)
             .apply(Catalog.of(report.map(AgentChecks.Report::members).orElse(List.of())));
     run(
         "problems",

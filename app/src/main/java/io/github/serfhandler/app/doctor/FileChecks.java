@@ -1,9 +1,9 @@
 package io.github.serfhandler.app.doctor;
 
+import io.github.serfhandler.app.diagnostics.SnapshotWarnings;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.app.wiring.SnapshotWarnings;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.config.ConfigStore;
@@ -105,9 +105,9 @@ final class FileChecks {
   static void files(
       Settings settings, ConfigStore configuration, AgentChecks.Report report, Findings found) {
     List<FileSpec> files = FileSetting.specs(settings);
-    FileStore store = Wiring.store(notice -> {});
+    FileStore store = Factories.store(notice -> {});
     Snapshot snapshot =
-        Wiring.discovery(
+        Factories.discovery(
                 settings,
                 files,
                 store,

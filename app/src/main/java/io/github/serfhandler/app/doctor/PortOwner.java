@@ -1,7 +1,7 @@
 package io.github.serfhandler.app.doctor;
 
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.settings.FileRights;
-import io.github.serfhandler.app.wiring.RunningAgent;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -53,7 +53,7 @@ public final class PortOwner {
   /** Returns the user of the agent that keeps a directory, whoever owns that by mistake. */
   static OptionalInt userOfAgent(Path confDir) {
     try {
-      Path lock = RunningAgent.lockFile(confDir);
+      Path lock = AgentClient.lockFile(confDir);
       String pid = Files.readString(lock).strip().replaceFirst(" .*", "");
       boolean isAgent =
           ProcessHandle.of(Long.parseLong(pid))

@@ -1,8 +1,8 @@
 package io.github.serfhandler.app.doctor;
 
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.problem.ProblemList;
 import java.time.Duration;
@@ -23,7 +23,7 @@ public final class StartingAgent {
   private StartingAgent() {}
 
   /** Waits until the agent has looked for problems. Returns at once if none is new. */
-  public static void await(Settings settings, RunningAgent agent) {
+  public static void await(Settings settings, AgentClient agent) {
     await(settings, agent, agent::isRunning, /* isReady= */ () -> true);
   }
 
@@ -34,7 +34,7 @@ public final class StartingAgent {
    * @param isReady what it must have done, too
    */
   static void await(
-      Settings settings, RunningAgent agent, LongPredicate isAgent, BooleanSupplier isReady) {
+      Settings settings, AgentClient agent, LongPredicate isAgent, BooleanSupplier isReady) {
     Instant end = Instant.now().plus(START);
     try {
       while (Instant.now().isBefore(end)) {
@@ -76,7 +76,7 @@ public final class StartingAgent {
   }
 
   /** Returns the process that a status is of; -1 without one. */
-  static long pid(RunningAgent agent, String name) {
+  static long pid(AgentClient agent, String name) {
     return agent.status(name, -1L, status -> status.required("pid").asLong());
   }
 }

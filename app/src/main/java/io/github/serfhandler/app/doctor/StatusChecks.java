@@ -1,10 +1,10 @@
 package io.github.serfhandler.app.doctor;
 
+import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.handlers.Handlers;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
-import io.github.serfhandler.app.wiring.ClusterReport;
-import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.files.StoreException;
@@ -23,7 +23,7 @@ import java.util.function.LongPredicate;
 final class StatusChecks {
   private static final String SUBJECT = "resident agent";
 
-  private final RunningAgent resident;
+  private final AgentClient resident;
   private final LongPredicate isAlive;
   private final Findings found;
 
@@ -31,7 +31,7 @@ final class StatusChecks {
    * Creates the checks; {@code isAlive} returns whether this process exists and an agent uses the
    * directory.
    */
-  StatusChecks(RunningAgent resident, LongPredicate isAlive, Findings found) {
+  StatusChecks(AgentClient resident, LongPredicate isAlive, Findings found) {
     this.resident = resident;
     this.isAlive = isAlive;
     this.found = found;

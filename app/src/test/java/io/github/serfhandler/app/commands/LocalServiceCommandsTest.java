@@ -4,10 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.github.serfhandler.app.agent.AgentLock;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.app.commands.service.DrainWait;
-import io.github.serfhandler.app.wiring.CommandRoutes;
-import io.github.serfhandler.app.wiring.Wiring;
+import io.github.serfhandler.app.control.CommandRoutes;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.json.JsonValue;
@@ -153,7 +154,7 @@ class LocalServiceCommandsTest {
   /** Returns the services of an agent with one that has registered under a name with a space. */
   private LocalServices registered(Path directory) {
     LocalServices services = new LocalServices(Clock.systemUTC());
-    services.open(Wiring.store(notice -> {}), directory);
+    services.open(Factories.store(notice -> {}), directory);
     services.adopt(new ServiceTags(Map.of("products", "shop")));
     services
         .registrar()

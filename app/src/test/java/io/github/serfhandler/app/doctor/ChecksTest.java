@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.doctor.Findings.Check;
 import io.github.serfhandler.app.settings.FileRights;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
-import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.AgentStats;
@@ -594,8 +594,8 @@ class ChecksTest {
     return found(found -> check.accept(new StatusChecks(resident(), isAlive, found)));
   }
 
-  private RunningAgent resident() {
-    return new RunningAgent(
+  private AgentClient resident() {
+    return new AgentClient(
         SettingsLoader.load(Map.of(), Map.of("--conf-dir", directory.toString())));
   }
 

@@ -1,7 +1,7 @@
 /**
  * Consul's API over HTTP: catalog, health, key-value pairs, agent and status from the same snapshot
  * as the files, registration of this node's services, and Serf's commands for the fleet. {@code
- * app.wiring} passes each snapshot to it.
+ * app.agent} passes each snapshot to it.
  */
 @NullMarked
 package io.github.serfhandler.network.api;

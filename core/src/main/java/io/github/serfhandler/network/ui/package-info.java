@@ -1,5 +1,5 @@
 /**
- * The dashboard: a web page that shows the cluster, and the data for it. {@code app.wiring} passes
+ * The dashboard: a web page that shows the cluster, and the data for it. {@code app.agent} passes
  * each snapshot to it.
  */
 @NullMarked

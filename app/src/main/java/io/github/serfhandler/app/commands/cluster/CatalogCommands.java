@@ -5,11 +5,11 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.commands.service.WhyInstance;
+import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.wiring.ClusterReport;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.GuardState;
 import io.github.serfhandler.catalog.Instance;
@@ -81,18 +81,18 @@ public final class CatalogCommands {
         settings.origin(SettingsTable.PRODUCTS).source() == Origin.Source.FLAG
             || settings.origin(SettingsTable.OBSERVE).source() == Origin.Source.FLAG;
     boolean isJson = invocation.value(Rows.FORMAT); // A table has no space for what is registered.
-    try (SerfClient client = Wiring.client(settings)) {
-      Catalog members = Wiring.records(settings).apply(Catalog.of(client.members()));
+    try (SerfClient client = Factories.client(settings)) {
+      Catalog members = Factories.records(settings).apply(Catalog.of(client.members()));
       Catalog catalog =
-          isJson ? Wiring.metadata(invocation.configStore(), notice -> {}).apply(members) : members;
+          isJson ? Factories.metadata(invocation.configStore(), notice -> {}).apply(members) : members;
       GuardState state =
-          new GuardStateFile(Wiring.store(notice -> {}), settings.value(SettingsTable.CONF_DIR))
+          new GuardStateFile(Factories.store(notice -> {}), settings.value(SettingsTable.CONF_DIR))
               .read(invocation::warn);
       Instant oldest = Instant.now().minus(settings.value(SettingsTable.GUARD_HOLD));
       List<Row> rows = rows(catalog, state, oldest);
       if (isView) {
         ProductSubscription subscription =
-            Wiring.products(settings)
+            Factories.products(settings)
                 .subscription(catalog, client.stats().agentName(), state.products());
         rows.removeIf(
             row ->
@@ -279,8 +279,8 @@ public final class CatalogCommands {
   }
 
   private static int nodes(Invocation invocation) {
-    try (SerfClient client = Wiring.client(invocation.settings())) {
-      Catalog members = Wiring.records(invocation.settings()).apply(Catalog.of(client.members()));
+    try (SerfClient client = Factories.client(invocation.settings())) {
+      Catalog members = Factories.records(invocation.settings()).apply(Catalog.of(client.members()));
       nodes(members, invocation.value(Rows.FORMAT)).print(invocation);
     }
     return ExitStatus.DONE;

@@ -8,11 +8,11 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.StopSignal;
+import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.doctor.StartingAgent;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.ValueTypes;
-import io.github.serfhandler.app.wiring.ClusterReport;
-import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfException;
@@ -61,13 +61,13 @@ public final class ClusterStatusCommand {
           .fix("start it on each node: systemctl enable --now serf-handler");
 
   private final Invocation invocation;
-  private final RunningAgent agent;
+  private final AgentClient agent;
   private final boolean isJson;
   private final boolean isColoured = StandardStreams.outWantsColour(System.getenv());
 
   private ClusterStatusCommand(Invocation invocation) {
     this.invocation = invocation;
-    this.agent = new RunningAgent(invocation.settings());
+    this.agent = new AgentClient(invocation.settings());
     this.isJson = invocation.value(Rows.FORMAT);
   }
 

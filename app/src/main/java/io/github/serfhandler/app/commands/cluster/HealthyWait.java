@@ -1,6 +1,6 @@
 package io.github.serfhandler.app.commands.cluster;
 
-import io.github.serfhandler.app.wiring.ClusterReport;
+import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.problem.Problem;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,11 +4,11 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.diagnostics.SnapshotWarnings;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.wiring.SnapshotWarnings;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfInterruptedException;
@@ -71,16 +71,16 @@ public final class MembersCommand implements Command.Work {
       Consumer<String> warnings,
       Consumer<String> reloads) {
     List<FileSpec> files = FileSetting.specs(settings);
-    FileStore store = Wiring.store(warnings);
+    FileStore store = Factories.store(warnings);
     boolean hasOthers = !settings.value(SettingsTable.FILES_RENDER).isEmpty();
     // Beside the asking: with many members the guard's memory takes as long to read as they do.
     FutureTask<Discovery> task =
-        new FutureTask<>(() -> Wiring.discovery(settings, files, store, configuration, warnings));
+        new FutureTask<>(() -> Factories.discovery(settings, files, store, configuration, warnings));
     Thread reader = new Thread(task, "guard-memory");
     reader.setDaemon(true);
     reader.start();
     PassResult result;
-    try (SerfClient client = Wiring.client(settings)) {
+    try (SerfClient client = Factories.client(settings)) {
       String name = agentName.isEmpty() ? client.stats().agentName() : agentName;
       List<Member> members = client.members();
       Discovery discovery = task.get();

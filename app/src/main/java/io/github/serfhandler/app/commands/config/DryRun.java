@@ -4,10 +4,10 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.text.LineDiff;
 import io.github.serfhandler.app.text.NodeReasons;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
@@ -134,7 +134,7 @@ final class DryRun {
     String name = ConfigEvent.PREVIEW.wireName();
     byte[] whole = ConfigMessage.ofPreview(update, signature, true);
     boolean fits =
-        whole.length <= Wiring.limits(invocation.settings()).roomInQuery(name, fleet.self());
+        whole.length <= Factories.limits(invocation.settings()).roomInQuery(name, fleet.self());
     Payload question = Payload.of(fits ? whole : ConfigMessage.ofPreview(update, signature, false));
     if (!asked.isEmpty()) {
       fleet

@@ -4,7 +4,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
-import io.github.serfhandler.app.wiring.Wiring;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.ConfigStatus;
@@ -71,7 +71,7 @@ final class InstantPublication {
     boolean waits = invocation.value(NodeResults.WAIT);
     Payload payload = Payload.of(ConfigMessage.withEffects(update));
     int room =
-        Wiring.limits(invocation.settings()).roomInQuery(Publisher.nameOf(update), fleet.self());
+        Factories.limits(invocation.settings()).roomInQuery(Publisher.nameOf(update), fleet.self());
     if (waits && payload.size() <= room) {
       long start = System.nanoTime();
       results.query(payload, start);

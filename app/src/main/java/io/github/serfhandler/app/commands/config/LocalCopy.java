@@ -2,9 +2,9 @@ package io.github.serfhandler.app.commands.config;
 
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.ConfigStore;
@@ -177,7 +177,7 @@ public final class LocalCopy {
   void checkRules(Update base, Optional<JsonObject> content) throws InterruptedException {
     long next = Math.min(base.version().number() + 1, Version.MAX_NUMBER);
     Optional<String> reason =
-        Wiring.rules(settings).forAuthor().rejection(Update.of(base.key(), next, content));
+        Factories.rules(settings).forAuthor().rejection(Update.of(base.key(), next, content));
     if (reason.isPresent()) {
       throw new RejectedException(reason.get());
     }
@@ -185,7 +185,7 @@ public final class LocalCopy {
 
   /** Fails if a schema of this node rejects a content, which would be published in vain. */
   public void checkSchemas(Key key, JsonObject content) throws InterruptedException {
-    Optional<String> reason = Wiring.rules(settings).forAuthor().violation(key, content);
+    Optional<String> reason = Factories.rules(settings).forAuthor().violation(key, content);
     if (reason.isPresent()) {
       throw new FailedException(
           "%s was not published: this node rejects it: %s".formatted(key, reason.get()));
@@ -242,7 +242,7 @@ public final class LocalCopy {
   public void apply(Update update, ProductNodes fleet) throws InterruptedException {
     requireProduct(update, fleet);
     try {
-      UpdateResult result = Wiring.replica(settings, store).apply(update, "publish");
+      UpdateResult result = Factories.replica(settings, store).apply(update, "publish");
       if (!result.stored().equals(update.version())) {
         throw new FailedException(
             "cannot publish %s: this node has %s by now; publish it again"

@@ -2,10 +2,10 @@ package io.github.serfhandler.app.commands.config;
 
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StandardStreams;
+import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.wiring.ClusterReport;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.NaturalOrder;
@@ -478,7 +478,7 @@ public final class ProductNodes {
   public Optional<String> identity(Answers answers) {
     identity =
         identity
-            .or(() -> Wiring.fleet(invocation.settings()).known())
+            .or(() -> Factories.fleet(invocation.settings()).known())
             .or(() -> answers.fleetIdentity(self()))
             .or(() -> ask("", alive(), Duration.ZERO).fleetIdentity(self()));
     return identity;
@@ -498,7 +498,7 @@ public final class ProductNodes {
     Update signed = signer(answers).map(signer -> signer.sign(update)).orElse(update);
     try {
       Optional<String> unused =
-          Wiring.trust(settings).check(signed.key(), signed.version(), signed.signature());
+          Factories.trust(settings).check(signed.key(), signed.version(), signed.signature());
     } catch (RejectedException e) {
       throw new RejectedException(
           e.reason()
@@ -510,7 +510,7 @@ public final class ProductNodes {
   /** Returns the signing key for this fleet, as {@link #sign} uses it; empty without one. */
   Optional<SigningKey> signer(Answers answers) {
     Settings settings = invocation.settings();
-    return Wiring.signingKey(settings)
+    return Factories.signingKey(settings)
         .map(
             key ->
                 hasFirstFormat && settings.get(SettingsTable.CONFIG_FLEET).isEmpty()
@@ -520,7 +520,7 @@ public final class ProductNodes {
 
   /** Returns the message that {@link #send} would send, or throws as that. */
   Publisher.Message messageOf(Update update) {
-    return new Publisher(client, Wiring.limits(invocation.settings()))
+    return new Publisher(client, Factories.limits(invocation.settings()))
         .messageOf(update, self(), servesPeers());
   }
 
@@ -529,7 +529,7 @@ public final class ProductNodes {
    * stored here and announced, so that other nodes fetch it.
    */
   public Publisher.Message send(Update update) throws InterruptedException {
-    Publisher publisher = new Publisher(client, Wiring.limits(invocation.settings()));
+    Publisher publisher = new Publisher(client, Factories.limits(invocation.settings()));
     Publisher.Message message = messageOf(update);
     if (message.way() == Publisher.Way.ANNOUNCED) {
       new LocalCopy(invocation).apply(update, this);

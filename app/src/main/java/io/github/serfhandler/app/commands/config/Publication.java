@@ -4,11 +4,11 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.text.NodeReasons;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.ConfigStatus;
@@ -156,7 +156,7 @@ public final class Publication {
     if (content.isPresent()) {
       PairNames.requireNoPair(invocation, key);
     }
-    try (SerfClient client = Wiring.client(invocation.settings())) {
+    try (SerfClient client = Factories.client(invocation.settings())) {
       Publication publication = new Publication(invocation, command, base, client);
       Plan plan = publication.plan(key, content);
       if (!invocation.value(Rows.FORMAT)) {
@@ -185,7 +185,7 @@ public final class Publication {
   public static int runImport(Invocation invocation, String command, ImportedKey saved)
       throws InterruptedException {
     boolean unused = checkOptions(invocation);
-    try (SerfClient client = Wiring.client(invocation.settings())) {
+    try (SerfClient client = Factories.client(invocation.settings())) {
       Publication publication = new Publication(invocation, command, Optional.empty(), client);
       publication.imported = saved;
       Plan plan = publication.plan(saved.key(), Optional.of(saved.content()));
@@ -220,7 +220,7 @@ public final class Publication {
   static void check(Invocation invocation, String command, Key key, Version base)
       throws InterruptedException {
     boolean isRolling = checkOptions(invocation);
-    try (SerfClient client = Wiring.client(invocation.settings())) {
+    try (SerfClient client = Factories.client(invocation.settings())) {
       Publication publication = new Publication(invocation, command, Optional.of(base), client);
       Known known = publication.ask(key);
       if (invocation.given(VERSION).isEmpty()) {
@@ -281,7 +281,7 @@ public final class Publication {
         && invocation.given(VERSION).isEmpty()) {
       answers = fleet.askBeforeChange(key, LAST_CHANCE);
     }
-    NextVersion next = NextVersion.of(key, own, answers, Wiring.trust(settings), invocation::warn);
+    NextVersion next = NextVersion.of(key, own, answers, Factories.trust(settings), invocation::warn);
     warnOfStore(key, answers);
     if (base.isPresent()) {
       next.checkBase(base.get());
@@ -367,7 +367,7 @@ public final class Publication {
       return;
     }
     Optional<String> node =
-        Wiring.replica(settings, local.store()).requiresTurns(key)
+        Factories.replica(settings, local.store()).requiresTurns(key)
             ? Optional.of(fleet.self())
             : answers.statuses().entrySet().stream()
                 .filter(answer -> answer.getValue().isRolling())
@@ -393,8 +393,8 @@ public final class Publication {
    * signature that still counts, so that there is nothing to publish.
    */
   private boolean isEverywhere(Update update, ProductNodes.Answers answers) {
-    Trust trust = Wiring.trust(settings);
-    boolean isSigned = trust.requiresSignature() || Wiring.signingKey(settings).isPresent();
+    Trust trust = Factories.trust(settings);
+    boolean isSigned = trust.requiresSignature() || Factories.signingKey(settings).isPresent();
     // Who does not know which keys the nodes trust now can only rely on the own one.
     Optional<String> own =
         isSigned && !trust.requiresSignature()

@@ -4,9 +4,9 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StopSignal;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.ValueTypes;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfConnectionException;
@@ -61,7 +61,7 @@ final class RollingPublication {
     this.host =
         RolloutCoordinator.Host.of(
             client,
-            Wiring.records(invocation.settings()),
+            Factories.records(invocation.settings()),
             members -> fleet.serfOnly(),
             update -> new LocalCopy(invocation).offer(update, fleet));
     this.fleet = fleet;
@@ -70,9 +70,9 @@ final class RollingPublication {
         new RolloutCoordinator.Options(
             invocation.value(SOAK),
             timeout,
-            Wiring.limits(invocation.settings()),
+            Factories.limits(invocation.settings()),
             fleet.signer(answers));
-    Optional<Version> newest = answers.newest(key, Wiring.trust(invocation.settings()));
+    Optional<Version> newest = answers.newest(key, Factories.trust(invocation.settings()));
     this.output = new RollingOutput(invocation, fleet, options.soak(), newest);
     this.maxNumber = newest.map(Version::number).orElse(0L) + NextVersion.MAX_STEP;
   }
@@ -108,7 +108,7 @@ final class RollingPublication {
    * @throws FailedException if there was none, and this node has missed the version to go back to
    */
   static boolean end(Invocation invocation, Key key) throws InterruptedException {
-    try (SerfClient client = Wiring.client(invocation.settings())) {
+    try (SerfClient client = Factories.client(invocation.settings())) {
       ProductNodes fleet = new ProductNodes(client, invocation);
       RollingPublication publication =
           new RollingPublication(invocation, client, fleet, key, Rollout.TIMEOUT);

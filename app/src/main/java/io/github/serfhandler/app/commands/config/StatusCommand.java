@@ -4,10 +4,10 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.text.NodeReasons;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.ConfigStatus;
@@ -83,7 +83,7 @@ final class StatusCommand {
     boolean hasKey = invocation.argument(1).isPresent();
     Optional<Key> key = hasKey ? Optional.of(PairNames.key(invocation)) : Optional.empty();
     String problem;
-    try (SerfClient client = Wiring.client(invocation.settings())) {
+    try (SerfClient client = Factories.client(invocation.settings())) {
       StatusCommand status = new StatusCommand(invocation, new ProductNodes(client, invocation));
       problem = key.isPresent() ? status.showKey(key.get()) : status.showProducts(product);
     }

@@ -5,8 +5,8 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.doctor.StartingAgent;
-import io.github.serfhandler.app.wiring.RunningAgent;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
@@ -30,7 +30,7 @@ public final class ChecksCommand {
   }
 
   private static int run(Invocation invocation) {
-    RunningAgent agent = new RunningAgent(invocation.settings());
+    AgentClient agent = new AgentClient(invocation.settings());
     StartingAgent.await(invocation.settings(), agent);
     Rows rows = new Rows("service", "status", "since", "checks", "reason");
     boolean isJson = invocation.value(Rows.FORMAT);

@@ -4,11 +4,11 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
-import io.github.serfhandler.app.wiring.RunningAgent;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfConnectionException;
@@ -66,7 +66,7 @@ public final class DrainCommands {
   private final boolean inUse;
   private final boolean isWaiting;
   private final Path confDir;
-  private final RunningAgent agent;
+  private final AgentClient agent;
   private final DrainWait wait;
 
   private DrainCommands(Invocation invocation, SerfClient client, boolean inUse)
@@ -75,7 +75,7 @@ public final class DrainCommands {
     this.client = client;
     this.inUse = inUse;
     this.confDir = invocation.settings().value(SettingsTable.CONF_DIR);
-    this.agent = new RunningAgent(invocation.settings());
+    this.agent = new AgentClient(invocation.settings());
     this.wait = new DrainWait(invocation, client, agent, inUse, invocation.value(TIMEOUT));
     this.isWaiting = invocation.value(WAIT) && !(inUse && UnitCommand.isStartedBySystemd());
   }
@@ -101,7 +101,7 @@ public final class DrainCommands {
     return UnitCommand.run(
         invocation,
         () -> {
-          try (SerfClient client = Wiring.client(invocation.settings())) {
+          try (SerfClient client = Factories.client(invocation.settings())) {
             return new DrainCommands(invocation, client, inUse).run();
           }
         });
@@ -163,7 +163,7 @@ public final class DrainCommands {
     try {
       Outcome outcome =
           order.applyToFiles(
-              Wiring.store(invocation::warn),
+              Factories.store(invocation::warn),
               confDir,
               invocation.settings().value(SettingsTable.SERVICES),
               present,

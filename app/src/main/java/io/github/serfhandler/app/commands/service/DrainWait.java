@@ -4,9 +4,9 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.commands.config.ProductNodes;
+import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.text.NodeReasons;
-import io.github.serfhandler.app.wiring.RunningAgent;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.NaturalOrder;
@@ -69,7 +69,7 @@ public final class DrainWait {
 
   private final Invocation invocation;
   private final SerfClient client;
-  private final RunningAgent agent;
+  private final AgentClient agent;
   private final boolean inUse;
   private final Duration timeout;
 
@@ -98,7 +98,7 @@ public final class DrainWait {
   DrainWait(
       Invocation invocation,
       SerfClient client,
-      RunningAgent agent,
+      AgentClient agent,
       boolean inUse,
       Duration timeout) {
     this.invocation = invocation;
@@ -309,7 +309,7 @@ public final class DrainWait {
     boolean isAll = awaited.contains(LocalServices.ALL);
     List<ServiceRegistration> services = new ArrayList<>();
     Optional<Node> own =
-        Wiring.records(invocation.settings()).apply(Catalog.of(client.members())).node(self);
+        Factories.records(invocation.settings()).apply(Catalog.of(client.members())).node(self);
     List<ServiceRegistration> untagged = untagged(own, tags);
     if (inUse) {
       findStandbys(own, awaited);

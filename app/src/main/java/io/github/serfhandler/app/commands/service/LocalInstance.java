@@ -1,6 +1,6 @@
 package io.github.serfhandler.app.commands.service;
 
-import io.github.serfhandler.app.wiring.RunningAgent;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.registry.ServiceMonitor;
 import io.github.serfhandler.service.tags.ServiceTags;
@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A service of this node, as the {@link RunningAgent} has it. Immutable.
+ * A service of this node, as the {@link AgentClient} has it. Immutable.
  *
  * @param place as in the tag {@code svc}
  * @param source {@code settings}, {@code api} or {@code tags}
@@ -26,7 +26,7 @@ record LocalInstance(String place, String source, String state, List<Failure> fa
   record Failure(Instant since, String output) {}
 
   /** Returns the services that the agent has now; none if it does not run, or nobody knows. */
-  static List<LocalInstance> all(RunningAgent agent) {
+  static List<LocalInstance> all(AgentClient agent) {
     return !agent.isRunning()
         ? List.of()
         : agent.status(
@@ -39,7 +39,7 @@ record LocalInstance(String place, String source, String state, List<Failure> fa
   }
 
   /** Returns the services that the agent itself puts into the tags. */
-  static List<LocalInstance> announced(RunningAgent agent) {
+  static List<LocalInstance> announced(AgentClient agent) {
     return all(agent).stream().filter(one -> !one.source.equals("tags")).toList();
   }
 
@@ -48,7 +48,7 @@ record LocalInstance(String place, String source, String state, List<Failure> fa
    *
    * @param service as in the tag {@code svc}; without a port, any of its ports
    */
-  static String reason(RunningAgent agent, String service) {
+  static String reason(AgentClient agent, String service) {
     return all(agent).stream()
         .filter(one -> ServiceTags.isMeant(one.place, service))
         .map(LocalInstance::state)

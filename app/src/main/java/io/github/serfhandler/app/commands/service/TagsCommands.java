@@ -6,9 +6,9 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.wiring.RunningAgent;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.TagProblem;
@@ -35,7 +35,7 @@ public final class TagsCommands {
             "tags add",
             "announces services that this node runs",
             invocation ->
-                change(invocation, new RunningAgent(invocation.settings()), TagsCommands::add))
+                change(invocation, new AgentClient(invocation.settings()), TagsCommands::add))
         .arguments("PRODUCT/SERVICE[:ADDR][:PORT] ...")
         .settings("rpc conf_dir");
   }
@@ -49,7 +49,7 @@ public final class TagsCommands {
 
   private static int change(
       Invocation invocation,
-      RunningAgent agent,
+      AgentClient agent,
       BiFunction<ServiceTags, String, ServiceTags> change)
       throws IOException, InterruptedException {
     List<String> entries = new ArrayList<>();
@@ -61,7 +61,7 @@ public final class TagsCommands {
     }
     LocalTags.Change done;
     List<String> results = new ArrayList<>();
-    try (SerfClient client = Wiring.client(invocation.settings())) {
+    try (SerfClient client = Factories.client(invocation.settings())) {
       done =
           LocalTags.change(
               client,
@@ -85,7 +85,7 @@ public final class TagsCommands {
   }
 
   private static int remove(Invocation invocation) throws IOException, InterruptedException {
-    RunningAgent agent = new RunningAgent(invocation.settings());
+    AgentClient agent = new AgentClient(invocation.settings());
     return change(
         invocation,
         agent,
@@ -96,7 +96,7 @@ public final class TagsCommands {
   }
 
   /** Fails if {@code agent} would announce a removed service again. */
-  private static void requireRemovable(String entry, RunningAgent agent) {
+  private static void requireRemovable(String entry, AgentClient agent) {
     for (LocalInstance own : LocalInstance.announced(agent)) {
       if (own.is(entry)) {
         throw new FailedException(
@@ -159,7 +159,7 @@ public final class TagsCommands {
 
   /** Prints what the user may not expect. */
   private static void explain(
-      Invocation invocation, RunningAgent agent, ServiceTags before, ServiceTags after) {
+      Invocation invocation, AgentClient agent, ServiceTags before, ServiceTags after) {
     for (String added : after.entriesWithout(before)) {
       for (String old : before.entriesOf(added)) {
         invocation.note(
@@ -200,7 +200,7 @@ public final class TagsCommands {
 
   private static int list(Invocation invocation) {
     AgentStats stats;
-    try (SerfClient client = Wiring.client(invocation.settings())) {
+    try (SerfClient client = Factories.client(invocation.settings())) {
       stats = client.stats();
     }
     ServiceTags tags = new ServiceTags(stats.tags());

@@ -9,13 +9,13 @@ import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.commands.cluster.CatalogCommands;
 import io.github.serfhandler.app.commands.service.WhyInstance.Knowledge;
 import io.github.serfhandler.app.commands.service.WhyInstance.Step;
+import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.text.NodeReasons;
-import io.github.serfhandler.app.wiring.ClusterReport;
-import io.github.serfhandler.app.wiring.RunningAgent;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.Node;
@@ -65,9 +65,9 @@ public final class WhyCommand {
   private final Invocation invocation;
   private final Settings settings;
   private final SerfClient client;
-  private final RunningAgent agent;
+  private final AgentClient agent;
   private final Snapshot snapshot;
-  private final FileStore store = Wiring.store(notice -> {});
+  private final FileStore store = Factories.store(notice -> {});
   private final List<FileSpec> files;
   private final List<String> warnings = new ArrayList<>();
 
@@ -75,10 +75,10 @@ public final class WhyCommand {
     this.invocation = invocation;
     this.settings = invocation.settings();
     this.client = client;
-    this.agent = new RunningAgent(settings);
+    this.agent = new AgentClient(settings);
     this.files = new ArrayList<>(FileSetting.specs(settings));
     this.snapshot =
-        Wiring.discovery(settings, files, store, invocation.configStore(), warnings::add)
+        Factories.discovery(settings, files, store, invocation.configStore(), warnings::add)
             .preview(client.stats().agentName(), client.members());
     files.removeIf(file -> file.renderer() instanceof ConfigRenderer);
   }
@@ -93,7 +93,7 @@ public final class WhyCommand {
   }
 
   private static int run(Invocation invocation) throws InterruptedException {
-    try (SerfClient client = Wiring.client(invocation.settings())) {
+    try (SerfClient client = Factories.client(invocation.settings())) {
       WhyCommand command = new WhyCommand(invocation, client);
       String service = command.service(invocation.arguments().get(0));
       List<WhyInstance> instances = command.explain(service, invocation.argument(1));

@@ -1,6 +1,6 @@
 package io.github.serfhandler.app.commands.service;
 
-import io.github.serfhandler.app.wiring.RunningAgent;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
@@ -126,7 +126,7 @@ record WhyFile(
    * Returns what the resident agent says about files that it cannot update, or whose programs do
    * not reload, by their absolute paths.
    */
-  static Map<String, String> problems(RunningAgent agent) {
+  static Map<String, String> problems(AgentClient agent) {
     return agent.status(ManagedFiles.STATUS_FILE, Map.of(), WhyFile::problemsIn);
   }
 

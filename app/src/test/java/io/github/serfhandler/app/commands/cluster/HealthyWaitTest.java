@@ -2,7 +2,7 @@ package io.github.serfhandler.app.commands.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.serfhandler.app.wiring.ClusterReport;
+import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.cluster.reachability.ConsumerReport;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.problem.Problem;

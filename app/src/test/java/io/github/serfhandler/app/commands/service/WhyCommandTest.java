@@ -3,10 +3,10 @@ package io.github.serfhandler.app.commands.service;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.serfhandler.app.commands.AgentLock;
+import io.github.serfhandler.app.agent.AgentLock;
 import io.github.serfhandler.app.commands.config.Run;
-import io.github.serfhandler.app.wiring.CommandRoutes;
-import io.github.serfhandler.app.wiring.Wiring;
+import io.github.serfhandler.app.control.CommandRoutes;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.tags.ServiceTags;
@@ -150,7 +150,7 @@ class WhyCommandTest {
     Path file = conf.resolve("web.conf");
     Files.writeString(conf.resolve(".serf-handler/files.json"), status.formatted(file, "old news"));
     LocalServices services = new LocalServices(Clock.systemUTC());
-    services.open(Wiring.store(notice -> {}), conf);
+    services.open(Factories.store(notice -> {}), conf);
     services.adopt(new ServiceTags(Map.of()));
     Path socket = conf.resolve("api.sock");
     String why = "why shop/web web2 --api-socket=" + socket;

@@ -2,8 +2,8 @@ package io.github.serfhandler.app.commands.config.backup;
 
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.commands.config.ImportedKey;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.wiring.Wiring;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ProductSubscription;
@@ -32,7 +32,7 @@ final class ConsulKeyMapper {
   ConsulKeyMapper(Invocation invocation) {
     this.store = invocation.configStore();
     List<String> own;
-    try (SerfClient client = Wiring.client(invocation.settings())) {
+    try (SerfClient client = Factories.client(invocation.settings())) {
       products.addAll(Catalog.of(client.members()).products());
       own = new ArrayList<>(NameRules.names(client.stats().tags().getOrDefault("products", "")));
     }

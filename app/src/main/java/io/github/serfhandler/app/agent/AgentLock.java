@@ -1,0 +1,142 @@
+package io.github.serfhandler.app.agent;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.util.FileLock;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The lock that {@code agent} keeps on its configuration directory: two processes with different
+ * products would rewrite each other's files for ever. Confined to one thread.
+ *
+ * <p>The file names the process, and says when it stops. A new process waits for the end of one
+ * that stops, and fails beside one that does not. Commands ask {@link AgentClient} about it.
+ */
+public final class AgentLock implements AutoCloseable {
+  /** A command may look at the lock at the same moment. */
+  private static final Duration TIMEOUT = Duration.ofMillis(200);
+
+  private static final String STOPPING = " stopping";
+
+  private final Path confDir;
+  private final @Nullable FileChannel channel;
+  private final @Nullable FileLock lock;
+
+  private AgentLock(Path confDir, @Nullable FileChannel channel, @Nullable FileLock lock) {
+    this.confDir = confDir;
+    this.channel = channel;
+    this.lock = lock;
+  }
+
+  /**
+   * Locks a directory. On a file system without locks this only warns.
+   *
+   * @param log receives a warning, and a line while this waits for another process
+   * @param stopped whether to give up waiting
+   * @throws FailedException if another process uses the directory and does not stop
+   */
+  public static AgentLock acquire(
+      Path confDir, BiConsumer<Level, String> log, BooleanSupplier stopped)
+      throws InterruptedException {
+    boolean waits = false;
+    try {
+      while (true) {
+        FileChannel channel = AgentClient.openLock(confDir);
+        String other = read(channel);
+        Optional<FileLock> lock = FileLock.acquire(channel, TIMEOUT);
+        if (lock.isPresent()) {
+          write(channel, "");
+          return new AgentLock(confDir, channel, lock.get());
+        }
+        if (stopped.getAsBoolean()) {
+          throw new InterruptedException("stopped while waiting for another process");
+        }
+        String pid = other.replace(STOPPING, "");
+        String process = pid.matches("[0-9]+") ? ", process " + pid : "";
+        if (!other.endsWith(STOPPING)) {
+          throw new FailedException(
+              "%s is used by another serf-handler agent%s; stop it, or choose another directory with --conf-dir. To follow a store beside it, set etcd.endpoints or watch.dir in its settings."
+                  .formatted(SafeText.escape(confDir.toString()), process));
+        }
+        if (!waits) {
+          waits = true;
+          log.accept(
+              Level.INFO,
+              "waiting for the end of the previous serf-handler agent%s, whose handlers still run"
+                  .formatted(process));
+        }
+      }
+    } catch (IOException e) {
+      log.accept(
+          Level.WARNING,
+          "cannot lock %s (%s); continuing, but make sure that no other agent keeps the same directory"
+              .formatted(
+                  SafeText.escape(AgentClient.lockFile(confDir).toString()),
+                  FailedException.describe(e)));
+      return new AgentLock(confDir, null, null);
+    }
+  }
+
+  /** Returns the process that another agent has written, and whether it stops. */
+  private static String read(FileChannel channel) throws IOException {
+    ByteBuffer text = ByteBuffer.allocate(40);
+    channel.read(text, 0);
+    return new String(text.array(), 0, text.position(), US_ASCII).strip();
+  }
+
+  /** Writes the process that the message to another agent names. */
+  private static void write(FileChannel channel, String state) {
+    try {
+      channel.truncate(0);
+      String text = ProcessHandle.current().pid() + state + "\n";
+      channel.write(ByteBuffer.wrap(text.getBytes(US_ASCII)), 0);
+    } catch (IOException e) {
+      return; // The disk is full; the lock works without it.
+    }
+  }
+
+  /** Returns whether this is the lock of a directory. */
+  boolean isOf(Path other) {
+    return confDir.equals(other);
+  }
+
+  /** Returns whether somebody has removed the file, and the directory is in use again. */
+  boolean isLost() {
+    return channel != null
+        && Files.notExists(AgentClient.lockFile(confDir))
+        && Files.exists(confDir.resolve(StateFile.FOLDER));
+  }
+
+  /** Lets the next process wait for the end of this one. */
+  void noteStop() {
+    if (channel != null) {
+      write(channel, STOPPING);
+    }
+  }
+
+  /** Releases the lock. */
+  @Override
+  public void close() {
+    try {
+      if (lock != null) {
+        lock.close();
+      }
+    } catch (IOException e) {
+      return; // The end of the process releases it.
+    }
+  }
+}

@@ -1,0 +1,63 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.validation.Rule;
+import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.files.managed.ManagedFiles;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/** What follows a change of a key on this node: files, their reloads, and commands. Thread-safe. */
+final class KeyEffects implements Replica.Effects {
+  private final ManagedFiles files;
+  private final List<FileSpec> specs;
+  private final List<Rule> rules;
+
+  KeyEffects(ManagedFiles files, List<FileSpec> specs, List<Rule> rules) {
+    this.files = files;
+    this.specs = specs;
+    this.rules = rules;
+  }
+
+  @Override
+  public String await(Key key, Duration timeout) throws InterruptedException {
+    return files.await(key.toString(), timeout).reason();
+  }
+
+  @Override
+  public boolean isStuck(Key key) {
+    return files.progress(key.toString()).isStuck();
+  }
+
+  @Override
+  public String describe(Key key) {
+    List<String> effects = new ArrayList<>();
+    for (FileSpec file : specs) {
+      Set<String> keys = file.renderer().configuration();
+      if (keys.contains(key.toString()) || keys.contains(key.product() + "/*")) {
+        effects.add(
+            "writes "
+                + file.path()
+                + file.reload().map(reload -> ", runs " + shown(reload)).orElse(""));
+      }
+    }
+    for (Rule rule : rules) {
+      if (rule.run().isPresent() && rule.match().matches(key)) {
+        effects.add("runs " + shown(rule.run().get()));
+      }
+    }
+    files.readers(key.toString()).forEach(program -> effects.add("restarts " + program));
+    return String.join("; ", effects);
+  }
+
+  /** Returns a command without its arguments, which may be secret; those of systemctl are not. */
+  private static String shown(Program program) {
+    return program.argv().get(0).endsWith("systemctl")
+        ? String.join(" ", program.argv())
+        : program.toString();
+  }
+}

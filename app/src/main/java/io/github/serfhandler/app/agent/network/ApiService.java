@@ -1,0 +1,272 @@
+package io.github.serfhandler.app.agent.network;
+
+import io.github.serfhandler.app.control.CommandRoutes;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.FileSetting;
+import io.github.serfhandler.app.settings.Secret;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.cluster.status.ClusterMonitor;
+import io.github.serfhandler.cluster.status.ReasonQueries;
+import io.github.serfhandler.config.ConfigIndex;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.publish.LocalPublisher;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.network.api.ClusterEndpoints;
+import io.github.serfhandler.network.api.ConsulApi;
+import io.github.serfhandler.network.api.RegistrationApi;
+import io.github.serfhandler.network.metrics.Metrics;
+import io.github.serfhandler.network.metrics.MonitoringRoutes;
+import io.github.serfhandler.network.ui.Dashboard;
+import io.github.serfhandler.network.ui.LocalStatus;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.util.FileFingerprint;
+import io.github.serfhandler.util.WorkerThread;
+import io.github.serfhandler.util.http.HttpServer;
+import io.github.serfhandler.util.http.TlsFiles;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The HTTP API of {@code agent}, with dashboard and metrics, at a port, a Unix socket or both.
+ * Thread-safe. {@link #refresh} opens them, each on its own: while another program has one, the
+ * other one works.
+ */
+final class ApiService implements PortService {
+  private static final System.Logger LOG = NetworkServices.LOG;
+  private static final int MAX_BODY_BYTES = 64 * 1024;
+
+  /** How long before its end a certificate should have been renewed. */
+  private static final Duration RENEWAL = Duration.ofDays(7);
+
+  private static final long CERTIFICATE_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private final Settings settings;
+  private final HttpServer server;
+  private final ReasonQueries reasons;
+  private final ConsulApi api;
+  private final ClusterEndpoints fleet;
+  private final RegistrationApi registration;
+  private final Dashboard dashboard;
+  private final Opener port = new Opener(SettingsTable.API_LISTEN);
+  private final Opener socket = new Opener(SettingsTable.API_SOCKET);
+  private List<FileFingerprint> certificateFiles;
+
+  private boolean isRenewed = true;
+
+  /** What is wrong with the certificate. */
+  private volatile List<Problem> certificateProblems = List.of();
+
+  /**
+   * Creates the API, which does not listen yet.
+   *
+   * @param configuration the keys of this node; closed with this
+   * @param problems what the dashboard shows
+   * @param watch asks other nodes
+   * @param work what this process does, for the dashboard
+   * @param statuses see {@link CommandRoutes#add}
+   * @param latest returns the last snapshot; null before the first
+   * @param publisher returns who publishes keys; null while nobody can
+   * @param agent connects to the Serf agent; the caller closes the client
+   * @throws IOException if the certificate cannot be used
+   */
+  ApiService(
+      Settings settings,
+      Metrics metrics,
+      LocalServices services,
+      ConfigIndex configuration,
+      ProblemList problems,
+      ClusterMonitor watch,
+      Supplier<LocalStatus> work,
+      UnaryOperator<String> statuses,
+      Supplier<@Nullable Snapshot> latest,
+      Supplier<@Nullable LocalPublisher> publisher,
+      Supplier<SerfClient> agent)
+      throws IOException {
+    this.settings = settings;
+    this.certificateFiles = certificateFiles(settings);
+    this.server =
+        new HttpServer(
+            new HttpServer.Options(
+                settings.get(SettingsTable.API_LISTEN).orElse(null),
+                settings.get(SettingsTable.API_TOKEN).map(Secret::reveal),
+                MAX_BODY_BYTES,
+                HttpServer.MAX_CONNECTIONS,
+                HttpServer.TIMEOUT,
+                Factories.apiCertificate(settings)),
+            LOG);
+    this.reasons = watch.reasons();
+    this.api =
+        new ConsulApi(
+            settings.value(SettingsTable.API_NAMES),
+            configuration,
+            settings.value(SettingsTable.API_KV),
+            reasons,
+            LOG);
+    this.fleet = new ClusterEndpoints(agent, latest);
+    api.publisher(publisher);
+    api.onAsked(watch.reach()::asked);
+    this.registration = new RegistrationApi(services, latest);
+    this.dashboard =
+        new Dashboard(
+            new Dashboard.Options(
+                settings.get(SettingsTable.CONFIG_FLEET).orElse(""),
+                settings.value(SettingsTable.API_KV),
+                FileSetting.specs(settings).stream()
+                    .filter(FileSpec::isPlain)
+                    .map(FileSpec::path)
+                    .toList()),
+            configuration.store(),
+            api,
+            problems,
+            work,
+            services,
+            agent,
+            watch,
+            Clock.systemUTC(),
+            LOG);
+    settings
+        .get(SettingsTable.API_SOCKET)
+        .ifPresent(path -> server.socket(path, settings.value(SettingsTable.API_ALLOW)));
+    if (server.hasSocket()) {
+      CommandRoutes.add(server, services, statuses);
+    }
+    MonitoringRoutes.add(server, metrics);
+    api.addTo(server);
+    fleet.addTo(server);
+    registration.addTo(server);
+    dashboard.addTo(server);
+    metrics.source(
+        "api",
+        sink ->
+            sink.gauge(
+                "serf_handler_http_waiting_requests",
+                "Requests to the API that wait for a change.",
+                server.waiting()));
+  }
+
+  @Override
+  public long refresh() {
+    long next = renewCertificate();
+    if (settings.get(SettingsTable.API_LISTEN).isPresent()) {
+      next = Math.min(next, port.open(settings, () -> listen(SettingsTable.API_LISTEN)));
+    }
+    if (settings.get(SettingsTable.API_SOCKET).isPresent()) {
+      next = Math.min(next, socket.open(settings, () -> listen(SettingsTable.API_SOCKET)));
+    }
+    return next;
+  }
+
+  private void listen(Setting<?> place) throws IOException {
+    if (place.equals(SettingsTable.API_SOCKET)) {
+      server.openSocket();
+    } else {
+      server.start();
+    }
+    registration.opened();
+    LOG.log(Level.INFO, "api listens at " + settings.text(place));
+  }
+
+  private long renewCertificate() {
+    List<FileFingerprint> found = certificateFiles(settings);
+    if (!found.equals(certificateFiles)) {
+      certificateFiles = found;
+      try {
+        server.renewCertificate(Factories.apiCertificate(settings).orElseThrow());
+        isRenewed = true;
+        LOG.log(Level.INFO, "api uses the renewed certificate");
+      } catch (IOException e) {
+        isRenewed = false;
+        LOG.log(Level.WARNING, "api keeps its old certificate: " + e.getMessage());
+        certificateProblems =
+            List.of(
+                Problem.warning(Kind.MACHINE, "the API keeps its old certificate")
+                    .because(String.valueOf(e.getMessage())));
+      }
+    }
+    if (isRenewed) {
+      certificateProblems = expiry();
+    }
+    return found.isEmpty() ? WorkerThread.NEVER : CERTIFICATE_NANOS;
+  }
+
+  /** Finds a certificate that is not valid any more, or will not be soon. */
+  private List<Problem> expiry() {
+    Instant end =
+        settings.get(SettingsTable.API_CERT_FILE).flatMap(TlsFiles::end).orElse(Instant.MAX);
+    Instant now = Instant.now();
+    if (end.isAfter(now.plus(RENEWAL))) {
+      return List.of();
+    }
+    Problem problem =
+        end.isAfter(now)
+            ? Problem.warning(Kind.MACHINE, "the certificate of the API expires soon")
+            : Problem.critical(Kind.MACHINE, "the certificate of the API has expired");
+    return List.of(
+        problem
+            .because("it is valid until " + end)
+            .fix("renew " + settings.text(SettingsTable.API_CERT_FILE)));
+  }
+
+  @Override
+  public List<Problem> problems() {
+    return Stream.of(port.problems(), socket.problems(), certificateProblems)
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  private static List<FileFingerprint> certificateFiles(Settings settings) {
+    return Stream.of(SettingsTable.API_CERT_FILE, SettingsTable.API_KEY_FILE)
+        .flatMap(setting -> settings.get(setting).stream())
+        .map(FileFingerprint::of)
+        .toList();
+  }
+
+  @Override
+  public void read(Snapshot snapshot) {
+    api.show(snapshot);
+    dashboard.show(snapshot);
+  }
+
+  @Override
+  public void received(UserEvent event) {
+    fleet.received(event);
+  }
+
+  @Override
+  public void lost(SerfException reason, boolean wasReachable) {
+    dashboard.agentLost();
+  }
+
+  @Override
+  public void changed(Key key, Version version) {
+    api.configurationChanged();
+  }
+
+  @Override
+  public void close() {
+    api.close(); // First, so that queries which wait get an answer.
+    fleet.close();
+    registration.close();
+    dashboard.close();
+    reasons.forgetListeners();
+    server.close();
+  }
+}

@@ -1,0 +1,249 @@
+package io.github.serfhandler.app.agent.network;
+
+import io.github.serfhandler.app.agent.LocalConfiguration;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.cluster.status.ClusterMonitor;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.publish.LocalPublisher;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.network.metrics.Metrics;
+import io.github.serfhandler.network.ui.LocalStatus;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.util.WorkerThread;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The ports where {@code agent} answers other programs from the last snapshot, also while the Serf
+ * agent is away. Thread-safe.
+ *
+ * <p>They stay open when the settings are read again, unless their own have changed. A thread opens
+ * them, and tries again while a port is taken. Without a port there is no thread, and no library is
+ * loaded.
+ */
+public final class NetworkServices implements SnapshotListener, Replica.Listener, AutoCloseable {
+  static final System.Logger LOG = System.getLogger("io.github.serfhandler.network");
+
+  private final List<Port> ports =
+      List.of(
+          new Port("api", List.of(SettingsTable.API_LISTEN, SettingsTable.API_SOCKET)),
+          new Port("dns", List.of(SettingsTable.DNS_LISTEN)));
+
+  private final Metrics metrics;
+  private final LocalServices services;
+  private final LocalConfiguration configuration;
+  private final ProblemList problems;
+  private final ClusterMonitor fleet;
+  private final WorkerThread worker = new WorkerThread();
+
+  private volatile Settings settings = Settings.defaults();
+  private volatile @Nullable Snapshot latest;
+  private volatile @Nullable LocalPublisher publisher;
+  private volatile LocalStatus work = LocalStatus.NONE;
+  private volatile Map<String, Supplier<String>> statuses = Map.of();
+
+  /**
+   * Creates one without open ports.
+   *
+   * @param services the services of this node, which applications register over the API
+   * @param configuration the configuration that the API shows; closed with this
+   * @param problems what the dashboard shows
+   * @param fleet asks other nodes for the API and the dashboard
+   */
+  public NetworkServices(
+      Metrics metrics,
+      LocalServices services,
+      LocalConfiguration configuration,
+      ProblemList problems,
+      ClusterMonitor fleet) {
+    this.metrics = metrics;
+    this.services = services;
+    this.configuration = configuration;
+    this.problems = problems;
+    this.fleet = fleet;
+  }
+
+  /** Sets who publishes the keys that clients of the API write; null while nobody can. */
+  public void publisher(@Nullable LocalPublisher next) {
+    publisher = next;
+  }
+
+  /** Sets what the dashboard shows of this process. */
+  public void work(LocalStatus next) {
+    work = next;
+  }
+
+  /** Sets who tells commands what the status files should have now, by their names. */
+  public void statuses(Map<String, Supplier<String>> next) {
+    statuses = next;
+  }
+
+  /** Opens and closes ports as the settings say, soon and on another thread. */
+  public synchronized void apply(Settings next) {
+    settings = next;
+    if (worker.isStarted()) {
+      worker.signal();
+    } else if (ports.stream().anyMatch(port -> port.place(next) != null)) {
+      worker.start("network-services", this::update, LOG);
+    }
+  }
+
+  /** Opens and closes ports as the settings say; returns the nanoseconds until the next attempt. */
+  private long update() {
+    Settings now = settings;
+    long next = WorkerThread.NEVER;
+    for (Port port : ports) {
+      next = Math.min(next, port.update(now));
+    }
+    return next;
+  }
+
+  @Override
+  public void read(Snapshot snapshot) {
+    latest = snapshot;
+    ports.forEach(port -> port.service.read(snapshot));
+  }
+
+  /** Passes on a user event of the cluster. */
+  public void received(UserEvent event) {
+    ports.forEach(port -> port.service.received(event));
+  }
+
+  @Override
+  public void reached() {
+    ports.forEach(port -> port.service.reached());
+  }
+
+  @Override
+  public void lost(SerfException reason, boolean wasReachable) {
+    ports.forEach(port -> port.service.lost(reason, wasReachable));
+  }
+
+  @Override
+  public void changed(Key key, Version version) {
+    ports.forEach(port -> port.service.changed(key, version));
+  }
+
+  @Override
+  public void rejected(Key key, Version version, String reason) {
+    ports.forEach(port -> port.service.rejected(key, version, reason));
+  }
+
+  /** Returns which ports cannot be opened, and why. */
+  public List<Problem> problems() {
+    return ports.stream().flatMap(port -> port.problems().stream()).toList();
+  }
+
+  /** Closes all ports; idempotent. */
+  @Override
+  public void close() {
+    worker.close();
+    ports.forEach(Port::close);
+    configuration.close();
+  }
+
+  /** A service that one of some settings opens, with the other settings of its group. */
+  private final class Port {
+    private static final PortService CLOSED = () -> {};
+
+    private final String group;
+    private final List<Setting<?>> places;
+    private volatile @Nullable Opener opener;
+    private Settings applied = Settings.defaults();
+    private volatile PortService service = CLOSED;
+    private boolean closed;
+
+    Port(String group, List<Setting<?>> places) {
+      this.group = group;
+      this.places = places;
+    }
+
+    /** Returns the first setting that says where the service listens; null if it does not. */
+    @Nullable Setting<?> place(Settings next) {
+      return places.stream().filter(place -> next.get(place).isPresent()).findFirst().orElse(null);
+    }
+
+    /** Returns whether the port must be opened again after a change of this setting. */
+    private boolean uses(String key) {
+      // The API shows the configuration, the files and the name of the cluster.
+      return key.startsWith(group + ".")
+          || (group.equals("api")
+              && (List.of("conf_dir", "config.fleet").contains(key) || key.startsWith("files.")));
+    }
+
+    synchronized long update(Settings next) {
+      if (closed) {
+        return WorkerThread.NEVER;
+      }
+      if (next.changesSince(applied).stream().anyMatch(this::uses)) {
+        PortService old = service;
+        service = CLOSED;
+        old.close();
+        opener = null;
+      }
+      applied = next;
+      Setting<?> place = place(next);
+      if (place == null) {
+        opener = null;
+        return WorkerThread.NEVER;
+      }
+      Opener open = opener == null ? new Opener(place) : opener;
+      opener = open;
+      long retry = open.open(next, () -> start(next));
+      return Math.min(retry, service.refresh());
+    }
+
+    @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
+    private void start(Settings next) throws IOException {
+      PortService opened =
+          group.equals("api")
+              ? new ApiService(
+                  next,
+                  metrics,
+                  services,
+                  configuration.index(next),
+                  problems,
+                  fleet,
+                  () -> work,
+                  name -> statuses.getOrDefault(name, () -> "").get(),
+                  () -> latest,
+                  () -> publisher,
+                  () -> Factories.client(settings))
+              : DnsService.start(next, metrics, fleet.reach()::asked);
+      service = opened;
+      // The follower may read a newer one meanwhile.
+      for (Snapshot shown = null; shown != latest; ) {
+        shown = latest;
+        if (shown != null) {
+          opened.read(shown);
+        }
+      }
+    }
+
+    List<Problem> problems() {
+      Opener place = opener;
+      List<Problem> found = new ArrayList<>(service.problems());
+      found.addAll(place == null ? List.of() : place.problems());
+      return found;
+    }
+
+    synchronized void close() {
+      closed = true;
+      service.close();
+    }
+  }
+}

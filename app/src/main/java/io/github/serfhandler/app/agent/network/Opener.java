@@ -1,0 +1,83 @@
+package io.github.serfhandler.app.agent.network;
+
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.validation.ListenAddress;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.util.WorkerThread;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.net.BindException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Opens a port or a socket, and tries again while that fails. The log has the first failure with a
+ * remedy. Confined to one thread, except {@link #problems}.
+ */
+final class Opener {
+  private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
+  private static final Duration MAX_RETRY = Duration.ofSeconds(30);
+
+  private final Setting<?> place;
+  private final Backoff backoff = new Backoff(FIRST_RETRY, MAX_RETRY);
+  private boolean isOpen;
+  private volatile List<Problem> problems = List.of();
+
+  /** Opens something. */
+  interface Attempt {
+    void run() throws IOException;
+  }
+
+  /**
+   * Creates one that has opened nothing.
+   *
+   * @param place the setting that says what is opened
+   */
+  Opener(Setting<?> place) {
+    this.place = place;
+  }
+
+  /** Tries to open it, if it is still closed; returns the nanoseconds until the next attempt. */
+  long open(Settings settings, Attempt attempt) {
+    if (isOpen) {
+      return WorkerThread.NEVER;
+    }
+    try {
+      attempt.run();
+      isOpen = true;
+      problems = List.of();
+      return WorkerThread.NEVER;
+    } catch (IOException e) {
+      Optional<String> problem =
+          settings.get(place).orElse(null) instanceof InetSocketAddress address
+              ? ListenAddress.problem(address)
+              : Optional.empty();
+      String reason = problem.orElse(String.valueOf(e.getMessage()));
+      String fix =
+          e instanceof BindException && problem.isEmpty()
+              ? "stop the program that uses it, or change " + place
+              : "";
+      problems =
+          List.of(
+              Problem.critical(
+                      Kind.MACHINE, "serf-handler cannot listen at " + settings.text(place))
+                  .because(reason)
+                  .fix(fix));
+      NetworkServices.LOG.log(
+          backoff.isReset() ? Level.WARNING : Level.DEBUG,
+          "cannot listen at %s (%s); retrying%s"
+              .formatted(settings.text(place), reason, fix.isEmpty() ? "" : "; " + fix));
+      return backoff.next().toNanos();
+    }
+  }
+
+  /** Returns why it is closed; nothing if it is open. Any thread may ask. */
+  List<Problem> problems() {
+    return problems;
+  }
+}

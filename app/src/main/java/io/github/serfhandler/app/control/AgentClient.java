@@ -1,0 +1,223 @@
+package io.github.serfhandler.app.control;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.discovery.ChangeLogger;
+import io.github.serfhandler.files.Directories;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.registry.DrainRequest;
+import io.github.serfhandler.service.registry.ServiceMonitor;
+import io.github.serfhandler.util.FileLock;
+import io.github.serfhandler.util.TimedExchange;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.net.SocketTimeoutException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The one way on which a command learns what {@code agent} on this machine knows. A command makes
+ * one. Confined to one thread.
+ *
+ * <p>The agent keeps its state in status files, and {@link #status} returns what one of them should
+ * have now. It asks at {@code api.socket}, see {@link CommandRoutes}. It reads the file if that
+ * gives no answer: no agent runs, it has no socket, hangs or is of an earlier version, or this user
+ * may not ask. The caller only learns of one that hangs: {@link #silence}.
+ */
+public final class AgentClient {
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+  private static final int MAX_BYTES = 64 * 1024 * 1024;
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final String END_OF_HEAD = "\r\n\r\n";
+
+  private final Settings settings;
+  private final Path confDir;
+  private final Duration timeout;
+
+  /** Whether a question has taken the whole time. Then it gets no other. */
+  private boolean hangs;
+
+  public AgentClient(Settings settings) {
+    this(settings, TIMEOUT);
+  }
+
+  AgentClient(Settings settings, Duration timeout) {
+    this.timeout = timeout;
+    this.settings = settings;
+    this.confDir = settings.value(SettingsTable.CONF_DIR);
+  }
+
+  /** Returns whether {@code agent} runs with the directory; true if this user cannot tell. */
+  public boolean isRunning() {
+    try {
+      return hasLock();
+    } catch (IOException e) {
+      return saved(ChangeLogger.STATUS_FILE, true, AgentClient::isOfRunningProcess);
+    }
+  }
+
+  /** The same for the one that had this process ID: after a reboot, another program may. */
+  public boolean isRunning(long pid) {
+    return ProcessHandle.of(pid).isPresent() && isRunning();
+  }
+
+  private static boolean isOfRunningProcess(JsonValue status) {
+    boolean hidesOtherUsers = ProcessHandle.of(1).isEmpty(); // The option hidepid of /proc.
+    return !status.required("state").asText().equals("stopped")
+        && (hidesOtherUsers || ProcessHandle.of(status.required("pid").asLong()).isPresent());
+  }
+
+  /**
+   * Returns whether a process has the lock of the directory.
+   *
+   * @throws IOException if this user may not open the lock, or the file system has no locks
+   */
+  public boolean hasLock() throws IOException {
+    if (Files.notExists(lockFile(confDir))) {
+      return false;
+    }
+    Optional<FileLock> lock = FileLock.tryAcquire(openLock(confDir));
+    if (lock.isPresent()) {
+      lock.get().close();
+    }
+    return lock.isEmpty();
+  }
+
+  /** Returns the file that {@code agent} locks. */
+  public static Path lockFile(Path confDir) {
+    return confDir.resolve(StateFile.FOLDER).resolve("agent.lock");
+  }
+
+  /** Opens it, for the owner alone: who may read a file may lock it, and so keep the agent out. */
+  public static FileChannel openLock(Path confDir) throws IOException {
+    return Directories.open(
+        lockFile(confDir), "rw-------", Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE));
+  }
+
+  /** Returns the warning for a command if none runs. */
+  public String absence() {
+    return "no serf-handler agent runs with the directory %s; start one, or use the --conf-dir (or SERF_HANDLER_CONFIG) of the one that runs"
+        .formatted(confDir.toAbsolutePath());
+  }
+
+  /** Returns the warning for a command if the agent has let a question time out; else empty. */
+  public Optional<String> silence() {
+    return hangs
+        ? Optional.of(
+            "the serf-handler agent with the directory %s does not answer; what it has saved may be old, and changes wait for it; see: systemctl status serf-handler"
+                .formatted(confDir.toAbsolutePath()))
+        : Optional.empty();
+  }
+
+  /**
+   * Returns a status, also one that an agent has left that runs no more; empty if there is none.
+   *
+   * @param name of its file
+   * @throws StoreException if the file is needed, and cannot be read
+   * @throws JsonException if it is damaged
+   */
+  public Optional<JsonValue> status(String name) {
+    return ask(CommandRoutes.STATUS, JsonObject.EMPTY.with(CommandRoutes.NAME, JsonValue.of(name)))
+        .or(() -> name.equals(ServiceMonitor.STATUS_FILE) ? readChecks() : read(name));
+  }
+
+  /** The same for who goes on without one that is damaged: {@code doctor} reports that. */
+  public <T> T status(String name, T missing, Function<JsonValue, T> parser) {
+    return orElse(missing, () -> status(name).map(parser));
+  }
+
+  /** The same for a file that is no status, but what agents remember over their restarts. */
+  public <T> T saved(String name, T missing, Function<JsonValue, T> parser) {
+    return orElse(missing, () -> read(name).map(parser));
+  }
+
+  private static <T> T orElse(T missing, Supplier<Optional<T>> reader) {
+    try {
+      return reader.get().orElse(missing);
+    } catch (StoreException | JsonException | IllegalArgumentException | DateTimeException e) {
+      return missing;
+    }
+  }
+
+  /** Returns the path of a status file, for a message. */
+  public Path file(String name) {
+    return confDir.resolve(StateFile.FOLDER).resolve(name);
+  }
+
+  private Optional<JsonValue> read(String name) {
+    return Factories.store(notice -> {}).read(file(name), MAX_BYTES).map(JsonValue::parse);
+  }
+
+  /** Returns the states of the services, with their secrets if this user may read them. */
+  private Optional<JsonValue> readChecks() {
+    Optional<JsonValue> status = read(ServiceMonitor.STATUS_FILE);
+    if (status.isEmpty() || !Files.isReadable(file(ServiceMonitor.PRIVATE_STATUS_FILE))) {
+      return status;
+    }
+    // An earlier version leaves the private one as it is.
+    return read(ServiceMonitor.PRIVATE_STATUS_FILE)
+        .filter(whole -> whole.member("pid").equals(status.get().member("pid")))
+        .or(() -> status);
+  }
+
+  /** Lets the agent carry out an order; empty if the command has to do so itself. */
+  public Optional<DrainRequest.Outcome> order(DrainRequest order) {
+    return ask(CommandRoutes.DRAIN, order.json()).map(DrainRequest.Outcome::of);
+  }
+
+  private Optional<JsonValue> ask(String path, JsonObject question) {
+    Path socket = settings.get(SettingsTable.API_SOCKET).orElse(null);
+    try {
+      if (socket == null || hangs || !hasLock() || !isOfAgent(socket)) {
+        return Optional.empty();
+      }
+      String body =
+          question
+              .with(CommandRoutes.CONF_DIR, JsonValue.of(confDir.toAbsolutePath().toString()))
+              .with(CommandRoutes.UNTIL, JsonValue.of(Instant.now().plus(timeout).toEpochMilli()))
+              .compact();
+      String head = "PUT " + path + " HTTP/1.0\r\nHost: localhost\r\nContent-Length: ";
+      byte[] request = (head + body.getBytes(UTF_8).length + END_OF_HEAD + body).getBytes(UTF_8);
+      String answer =
+          new String(
+              TimedExchange.run(UnixDomainSocketAddress.of(socket), request, MAX_BYTES, timeout),
+              UTF_8);
+      if (answer.startsWith(" 200 ", "HTTP/1.1".length())) {
+        return Optional.of(JsonValue.parse(answer.substring(answer.indexOf(END_OF_HEAD) + 1)));
+      }
+      LOG.log(Level.DEBUG, "using the files; the agent answers: " + SafeText.quote(answer));
+    } catch (IOException | JsonException e) {
+      hangs = e instanceof SocketTimeoutException;
+      LOG.log(Level.DEBUG, "using the files; cannot ask at " + socket + ": " + e.getMessage());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return Optional.empty();
+  }
+
+  /** In a folder that all can write, another user may listen in the place of the agent. */
+  private boolean isOfAgent(Path socket) throws IOException {
+    Object owner = Files.getAttribute(socket, "unix:uid", LinkOption.NOFOLLOW_LINKS);
+    return owner.equals(0)
+        || owner.equals(Files.getAttribute(confDir.resolve(StateFile.FOLDER), "unix:uid"));
+  }
+}

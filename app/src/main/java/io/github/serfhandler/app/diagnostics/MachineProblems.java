@@ -1,0 +1,179 @@
+package io.github.serfhandler.app.diagnostics;
+
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsLoader;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.util.Names;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * What is wrong around a resident process: its disk is nearly full, its settings file has changed,
+ * or names programs that do not exist. One thread looks, any may ask.
+ */
+public final class MachineProblems {
+  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** Programs seldom disappear; if some have, the next look is sooner. */
+  private static final long PROGRAMS_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private static final long MIN_MEBIBYTES = 16;
+  private static final int MAX_SHOWN = 3;
+
+  private static final List<Setting<Path>> SECRETS =
+      List.of(
+          SettingsTable.RPC_AUTH_FILE,
+          SettingsTable.PEER_SECRET_FILE,
+          SettingsTable.API_TOKEN_FILE,
+          SettingsTable.ETCD_PASSWORD_FILE);
+
+  private final Path confDir;
+
+  private final Optional<Path> settingsFile;
+
+  /** The settings file, and those with secrets, with the versions that the process has read. */
+  private final Map<Path, String> read = new LinkedHashMap<>();
+
+  private long next = System.nanoTime();
+  private long nextPrograms = next;
+  private final Supplier<List<String>> missing;
+  private volatile List<Problem> disk = List.of();
+  private volatile List<Problem> programs = List.of();
+  private volatile List<Problem> settings = List.of();
+
+  private final List<Problem> failures;
+
+  /**
+   * Creates one for a process with these settings.
+   *
+   * @param missing finds programs of the settings that cannot run
+   */
+  public MachineProblems(Settings settings, Supplier<List<String>> missing) {
+    this.missing = missing;
+    this.confDir = settings.value(SettingsTable.CONF_DIR);
+    this.settingsFile = settings.get(SettingsTable.CONFIG).map(Path::toAbsolutePath);
+    settingsFile.ifPresent(file -> read.put(file, settings.fileVersion()));
+    for (Setting<Path> secret : SECRETS) {
+      settings
+          .get(secret)
+          .map(Path::toAbsolutePath)
+          .ifPresent(file -> read.put(file, SettingsLoader.fileVersion(file)));
+    }
+    this.failures =
+        settings.failures().stream()
+            .map(
+                why ->
+                    Problem.warning(Kind.MACHINE, "a part of the settings has no effect")
+                        .because(why)
+                        .fix("correct it, then run: systemctl reload serf-handler"))
+            .toList();
+  }
+
+  /** Looks again, if it is time. */
+  public void update() {
+    long now = System.nanoTime();
+    if (now - next < 0) {
+      return;
+    }
+    next = now + PAUSE_NANOS;
+    disk = disk(confDir);
+    settings = changedSettings();
+    if (!programs.isEmpty() || now - nextPrograms >= 0) {
+      nextPrograms = now + PROGRAMS_NANOS;
+      programs = programs(missing.get());
+    }
+  }
+
+  /** Returns what is wrong with the disk of the configuration directory. */
+  public List<Problem> disk() {
+    return disk;
+  }
+
+  /** Returns which programs of the settings cannot run when they are needed. */
+  public List<Problem> programs() {
+    return programs;
+  }
+
+  private static List<Problem> programs(List<String> missing) {
+    String text =
+        missing.size() == 1
+            ? "a program of the settings cannot run"
+            : missing.size() + " programs of the settings cannot run";
+    return missing.isEmpty()
+        ? List.of()
+        : List.of(Problem.warning(Kind.MACHINE, text).because(Names.of(missing, "; ", MAX_SHOWN)));
+  }
+
+  /** Returns which parts of the settings had no effect from the start on. */
+  public List<Problem> failures() {
+    return failures;
+  }
+
+  /** Returns whether the settings file is not the one that the process has read. */
+  public List<Problem> settings() {
+    return settings;
+  }
+
+  /** Looks for space, and whether this user may write. */
+  public static List<Problem> disk(Path confDir) {
+    List<Problem> found = new ArrayList<>(0);
+    // Not Files.getFileStore: in a chroot it does not find the root's mount point.
+    long free = confDir.toFile().getUsableSpace() >> 20;
+    if (!Files.isDirectory(confDir)) {
+      return found; // It is made by the first file.
+    } else if (!Files.isWritable(confDir)) {
+      found.add(
+          Problem.critical(Kind.MACHINE, "serf-handler cannot write in " + confDir)
+              .because("the directory, or its file system, is read-only for this user")
+              .fix("correct the owner, the mode or the mount"));
+    } else if (free < MIN_MEBIBYTES) {
+      found.add(
+          Problem.warning(Kind.MACHINE, "the disk of " + confDir + " is nearly full")
+              .because(free + " MiB are free; a full disk keeps the old files")
+              .fix("make room"));
+    }
+    return found;
+  }
+
+  private List<Problem> changedSettings() {
+    return changed().stream()
+        .limit(1)
+        .map(
+            file ->
+                Problem.warning(Kind.MACHINE, "the settings have changed and are not in effect")
+                    .because(
+                        "%s was changed after process %d read it"
+                            .formatted(file, ProcessHandle.current().pid()))
+                    .fix("run: systemctl reload serf-handler"))
+        .toList();
+  }
+
+  /** Returns the files that are not as the process has read them. */
+  private List<Path> changed() {
+    List<Path> changed = new ArrayList<>(0);
+    read.forEach(
+        (file, version) -> {
+          String now = SettingsLoader.fileVersion(file);
+          if (!now.isEmpty() && !version.isEmpty() && !now.equals(version)) {
+            changed.add(file);
+          }
+        });
+    return changed;
+  }
+
+  /** Returns whether a file with a secret has changed, and the settings file has not. */
+  public boolean hasOnlyNewSecrets() {
+    List<Path> changed = changed();
+    return !changed.isEmpty() && settingsFile.filter(changed::contains).isEmpty();
+  }
+}

@@ -1,0 +1,47 @@
+package io.github.serfhandler.app.diagnostics;
+
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.problem.ProblemList;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Looks at the problems of a resident agent every second, and writes them for {@code status} and
+ * {@code doctor}. Confined to the thread that follows the Serf agent.
+ */
+public final class ProblemReport implements SnapshotListener {
+  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final ProblemList problems;
+  private final StateFile file;
+  private String self = "";
+  private long next = System.nanoTime();
+
+  /** Continues the file of an earlier process. */
+  public ProblemReport(ProblemList problems, StateFile file) {
+    this.problems = problems;
+    this.file = file;
+    boolean unused =
+        file.read(
+            false,
+            saved -> {
+              problems.restore(saved);
+              return true;
+            });
+  }
+
+  @Override
+  public void passed(PassResult result) {
+    self = result.agentName();
+  }
+
+  /** Looks again, if it is time. */
+  public void update() {
+    long now = System.nanoTime();
+    if (now - next >= 0) {
+      next = now + PAUSE_NANOS;
+      file.writeStatus(ProblemList.json(problems.look(self)));
+    }
+  }
+}

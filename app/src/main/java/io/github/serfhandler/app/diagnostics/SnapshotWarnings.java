@@ -1,0 +1,405 @@
+package io.github.serfhandler.app.diagnostics;
+
+import com.google.errorprone.annotations.FormatMethod;
+import io.github.serfhandler.app.settings.FileSetting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.config.PublishedConfig;
+import io.github.serfhandler.config.validation.KeyPattern;
+import io.github.serfhandler.config.validation.Rule;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.handler.ScriptSpec;
+import io.github.serfhandler.handler.SerfHandlerProxy;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.advice.Nearest;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds products, services and roles that the settings name and the cluster does not have, and what
+ * files leave out. Confined to one thread.
+ */
+public final class SnapshotWarnings implements Function<Snapshot, List<String>> {
+  /** The last words of the tags of a service, {@code PRODUCT.SERVICE.WORD}. */
+  private static final List<String> SERVICE_TAGS =
+      List.of("service_port", "addr", "weight", "check");
+
+  /** Tags of a node, and what people write instead of {@code svc}. */
+  private static final List<String> NODE_TAGS = List.of("products", "svc", "service", "services");
+
+  private final Settings settings;
+  private final List<FileSpec> files;
+
+  /** Services that had an instance since the start. */
+  private final Set<String> seen = new HashSet<>();
+
+  /**
+   * Products and roles that a node had since the start: the last one may have failed or changed.
+   */
+  private final Set<String> products = new TreeSet<>();
+
+  private final Set<String> roles = new TreeSet<>(Set.of(SerfHandlerProxy.DEFAULT));
+
+  private @Nullable Snapshot last;
+  private List<Set<String>> lastRequested = List.of();
+  private Set<String> warnings = Set.of();
+  private volatile List<Problem> omissions = List.of();
+
+  /** Checks these settings and the files that they describe. */
+  public SnapshotWarnings(Settings settings, List<FileSpec> files) {
+    this.settings = settings;
+    this.files = List.copyOf(files);
+  }
+
+  /** Returns one line for each problem, with a remedy. */
+  @Override
+  @SuppressWarnings("ReferenceEquality") // Unchanged snapshots are the same object.
+  public List<String> apply(Snapshot snapshot) {
+    List<Set<String>> requested = files.stream().map(file -> file.renderer().requested()).toList();
+    if (snapshot != last || !requested.equals(lastRequested)) {
+      last = snapshot;
+      lastRequested = requested;
+      warnings = new LinkedHashSet<>();
+      checkTag(snapshot);
+      snapshot.catalog().node(snapshot.self()).ifPresent(self -> checkNode(self, snapshot));
+      checkNames(snapshot);
+      checkDown(snapshot);
+    }
+    return List.copyOf(warnings);
+  }
+
+  /**
+   * Returns a note for each file that left out services in the last check, and a warning for each
+   * file whose template seems to be meant for another tool. Thread-safe.
+   */
+  public List<Problem> omissions() {
+    List<Problem> found = new ArrayList<>(omissions);
+    for (FileSpec file : files) {
+      List<String> ofInput = file.renderer().inputWarnings();
+      if (!ofInput.isEmpty()) {
+        String place = SafeText.escape(file.path().toString());
+        found.add(
+            Problem.warning(Problem.Kind.FILE, place + " may be an unrendered template")
+                .because(SafeText.escape(Names.of(ofInput, "; ", 1))));
+      }
+    }
+    return found;
+  }
+
+  /** Returns only those about names in the settings. */
+  public List<String> ofSettings(Snapshot snapshot) {
+    warnings = new LinkedHashSet<>();
+    last = null;
+    checkNames(snapshot);
+    return List.copyOf(warnings);
+  }
+
+  private void checkNames(Snapshot snapshot) {
+    products.addAll(snapshot.catalog().products());
+    snapshot.catalog().nodes().forEach(node -> roles.addAll(node.roles()));
+    checkProducts(snapshot);
+    checkServices(snapshot);
+    checkRoles();
+    checkRules();
+    checkFiles(snapshot);
+  }
+
+  /** The first instance of a new product is no mistake, unless its name looks misspelt. */
+  private void checkServices(Snapshot snapshot) {
+    Set<String> known = new TreeSet<>();
+    for (Node node : snapshot.catalog().nodes()) {
+      known.addAll(node.products());
+    }
+    for (LocalService service : settings.value(SettingsTable.SERVICES)) {
+      String product = service.product();
+      if (!product.isEmpty() && !known.contains(product)) {
+        Nearest.to(product, List.copyOf(known))
+            .ifPresent(
+                near ->
+                    warn(
+                        "%s: %s: no node has the product %s%s",
+                        settings.origin(SettingsTable.SERVICES),
+                        service,
+                        product,
+                        Nearest.ask(near)));
+      }
+    }
+  }
+
+  @FormatMethod
+  private void warn(String format, Object... values) {
+    warnings.add(format.formatted(values));
+  }
+
+  /** The products that only an earlier value of the tag named are still shown. */
+  private void checkTag(Snapshot snapshot) {
+    Optional<Node> self = snapshot.catalog().node(snapshot.self());
+    if (settings.get(SettingsTable.PRODUCTS).isPresent() || self.isEmpty()) {
+      return;
+    }
+    String tag = self.get().tags().getOrDefault("products", "");
+    Set<String> kept = new TreeSet<>(snapshot.subscription().products());
+    self.get().products().forEach(kept::remove);
+    if (!kept.isEmpty() && !NameRules.names(tag).contains(ProductSubscription.ALL)) {
+      warn(
+          "the tag products of this node is %s; the files still show %s. Set the tag again, or"
+              + " --products= if this node needs no product",
+          tag.isBlank() ? "missing or empty" : "not readable: " + SafeText.quote(tag),
+          String.join(":", kept));
+    }
+  }
+
+  private void checkNode(Node self, Snapshot snapshot) {
+    checkNodeTags(self);
+    checkServiceTags(self);
+    for (String product : self.products()) {
+      if (snapshot.catalog().services(product).isEmpty()
+          && snapshot.catalog().nodes().stream()
+              .noneMatch(
+                  node -> !node.name().equals(self.name()) && node.products().contains(product))) {
+        for (String other : snapshot.catalog().products()) { // shop1 beside shop2 is no mistake.
+          if (other.equalsIgnoreCase(product) && !other.equals(product)) {
+            warn(
+                "the tag products of this node: no other node belongs to the product %s%s",
+                product, Nearest.ask(other));
+          }
+        }
+      }
+    }
+  }
+
+  /** Finds tags such as {@code product} and {@code service}. */
+  private void checkNodeTags(Node self) {
+    for (String tag : new TreeSet<>(self.tags().keySet())) {
+      boolean hasServices = self.member().tag(tag).indexOf('/') > 0;
+      Nearest.to(tag.toLowerCase(Locale.ROOT), NODE_TAGS)
+          .map(word -> word.equals("products") ? word : "svc")
+          .filter(word -> !self.tags().containsKey(word) && word.equals("svc") == hasServices)
+          .ifPresent(word -> warnOfTag(tag, word));
+    }
+  }
+
+  private void warnOfTag(String tag, String meant) {
+    warn("the tag %s of this node has no effect%s", SafeText.escape(tag), Nearest.ask(meant));
+  }
+
+  /** Finds tags such as {@code shop.web.wieght}. */
+  private void checkServiceTags(Node self) {
+    for (ServiceRegistration service : self.services()) {
+      String prefix = service.product() + "." + service.service() + ".";
+      for (String tag : new TreeSet<>(self.tags().keySet())) {
+        if (tag.startsWith(prefix)) {
+          Nearest.to(tag.substring(prefix.length()), SERVICE_TAGS)
+              .filter(word -> !self.tags().containsKey(prefix + word))
+              .ifPresent(word -> warnOfTag(tag, prefix + word));
+        }
+      }
+    }
+  }
+
+  private void checkProducts(Snapshot snapshot) {
+    for (String product : settings.get(SettingsTable.PRODUCTS).orElse(List.of())) {
+      boolean unused = isKnown(settings.origin(SettingsTable.PRODUCTS), product);
+    }
+    for (String product : settings.value(SettingsTable.OBSERVE)) {
+      if (isKnown(settings.origin(SettingsTable.OBSERVE), product)
+          && snapshot.catalog().products().contains(product)
+          && snapshot.subscription().observed().contains(product)
+          && !snapshot.catalog().services(product).contains(ProductSubscription.PUBLIC)) {
+        warn(
+            "%s: the product %s has no service public, and an observed product shows no other; to"
+                + " see all, subscribe to it (--products)",
+            settings.origin(SettingsTable.OBSERVE), product);
+      }
+    }
+  }
+
+  /** Whether a node belongs to a product, or did so before. */
+  private boolean isKnown(Object place, String product) {
+    if (product.equals(ProductSubscription.ALL) || products.contains(product)) {
+      return true;
+    }
+    warn(
+        "%s: no node belongs to the product %s%s",
+        place, SafeText.escape(product), remedy(product, List.copyOf(products)));
+    return false;
+  }
+
+  /** Settings may be the same on all nodes, so a role that another node has is no mistake. */
+  private void checkRoles() {
+    for (ScriptSpec script : settings.value(SettingsTable.HANDLERS_SCRIPTS)) {
+      if (!roles.contains(script.role())) {
+        warn(
+            "%s: no node has the role %s, so that %s never runs%s",
+            settings.origin(SettingsTable.HANDLERS_SCRIPTS),
+            SafeText.escape(script.role()),
+            SafeText.escape(script.name()),
+            remedy(script.role(), List.copyOf(roles)));
+      }
+    }
+  }
+
+  /** Settings may be the same on all nodes, so a rule may be for a product of others. */
+  private void checkRules() {
+    List<Rule> rules = settings.value(SettingsTable.CONFIG_RULES);
+    if (rules.isEmpty()) {
+      return;
+    }
+    List<String> keys = keys();
+    String origin = settings.origin(SettingsTable.CONFIG_RULES) + ": the rule for ";
+    for (Rule rule : rules) {
+      KeyPattern match = rule.match();
+      String name = SafeText.escape(match.toString());
+      if (products.stream().noneMatch(match::matchesProduct)) {
+        warn(
+            "%s%s: no node belongs to such a product%s",
+            origin, name, remedy(match.product(), List.copyOf(products)));
+      } else if (!keys.contains(match.toString()) && match.key().endsWith(".json")) {
+        warn(
+            "%s%s: keys have no .json; write %s",
+            origin, name, name.substring(0, name.length() - ".json".length()));
+      } else if (name.indexOf('*') < 0 && !keys.contains(name)) {
+        String hint = Nearest.hint(name, keys);
+        if (!hint.isEmpty()) { // Otherwise it may be published later.
+          warn("%s%s: there is no such key%s", origin, name, hint);
+        }
+      }
+    }
+  }
+
+  /** Returns the names of the configuration that this node has. */
+  private List<String> keys() {
+    FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
+    return new PublishedConfig(settings.configDirs(), store).names();
+  }
+
+  private void checkDown(Snapshot snapshot) {
+    for (String product : snapshot.view().products().keySet()) {
+      for (String service : snapshot.view().services(product).keySet()) {
+        if (snapshot.catalog().isAllDown(product, service)) {
+          warn(
+              "all instances of %s/%s are out of service, so the files keep them; see: serf-handler"
+                  + " services %s",
+              product, service, product);
+        }
+      }
+    }
+  }
+
+  private void checkFiles(Snapshot snapshot) {
+    for (FileSetting file : settings.value(SettingsTable.FILES_RENDER)) {
+      String place =
+          settings.origin(SettingsTable.FILES_RENDER) + ": " + SafeText.escape(file.toString());
+      file.product().ifPresent(product -> sees(place, product, snapshot));
+      file.config()
+          .filter(key -> sees(place, key.product(), snapshot))
+          .ifPresent(key -> checkKey(place, key.toString()));
+      for (ServiceName name : file.services()) {
+        checkService(place, name.product(), name.service(), false, snapshot);
+      }
+    }
+    for (ServiceName name : settings.get(SettingsTable.USES).orElse(List.of())) {
+      String place = String.valueOf(settings.origin(SettingsTable.USES));
+      checkService(place, name.product(), name.service(), true, snapshot);
+    }
+    List<Problem> omitted = new ArrayList<>();
+    for (FileSpec file : files) {
+      String place = SafeText.escape(file.path().toString());
+      List<String> ofFile = file.renderer().warnings(snapshot);
+      ofFile.forEach(warning -> warn("%s: %s", place, warning));
+      file.renderer().inputWarnings().forEach(text -> warn("%s", SafeText.escape(text)));
+      if (!ofFile.isEmpty()) {
+        omitted.add(
+            Problem.of(Problem.Severity.NOTE, Problem.Kind.FILE, place + " may leave out services")
+                .because(Names.of(ofFile, "; ", 1)));
+      }
+      for (String name : new TreeSet<>(file.renderer().requested())) {
+        String[] parts = name.split("/", 2);
+        if (parts.length == 2) {
+          checkService(place, parts[0], parts[1], true, snapshot);
+        } else {
+          boolean unused = sees(place, name, snapshot);
+        }
+      }
+    }
+    omissions = List.copyOf(omitted);
+  }
+
+  /** Finds a misspelt key; another one may be published later. */
+  private void checkKey(String place, String name) {
+    List<String> keys = keys();
+    if (!keys.contains(name)) {
+      Nearest.to(name, keys)
+          .ifPresent(
+              near -> warn("%s: there is no configuration %s%s", place, name, Nearest.ask(near)));
+    }
+  }
+
+  /** Whether this node sees the product of a file. */
+  private boolean sees(String place, String product, Snapshot snapshot) {
+    if (snapshot.subscription().sees(product)) {
+      return true;
+    }
+    if (isKnown(place, product)) {
+      warn(
+          "%s: this node does not see the product %s; add it to the tag products of this node, or"
+              + " to --products",
+          place, product);
+    }
+    return false;
+  }
+
+  /**
+   * Warns of a service that this node does not see.
+   *
+   * @param optional whether that is only a problem if the name looks misspelt
+   */
+  private void checkService(
+      String place, String product, String service, boolean optional, Snapshot snapshot) {
+    String name = SafeText.escape(product + "/" + service);
+    if (!sees(place, product, snapshot)) {
+      return;
+    }
+    if (!snapshot.subscription().sees(product, service)) {
+      warn(
+          "%s: this node only observes %s and does not see %s; add the product to --products",
+          place, product, name);
+    } else if (!snapshot.view().instances(product, service).isEmpty()
+        || !snapshot.view().down(product, service).isEmpty()) {
+      seen.add(name);
+    } else {
+      List<String> known = List.copyOf(snapshot.view().services(product).keySet());
+      String hint = seen.contains(name) ? "" : Nearest.hint(service, known);
+      if (!hint.isEmpty() || !optional) {
+        warn(
+            "%s: no node runs %s%s",
+            place, name, hint.isEmpty() ? "; start an instance, or correct the name" : hint);
+      }
+    }
+  }
+
+  /** What to do about a name that is not among those that are known, with a semicolon before it. */
+  public static String remedy(String name, List<String> known) {
+    String hint = Nearest.hint(name, known);
+    return hint.isEmpty() ? "; check the name" : hint;
+  }
+}

@@ -1,0 +1,163 @@
+package io.github.serfhandler.app.doctor;
+
+import io.github.serfhandler.app.diagnostics.SnapshotWarnings;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsException;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.settings.validation.SettingsReview;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.SerfAuthException;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.files.managed.FilePreview;
+import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.source.ValueFormat;
+import io.github.serfhandler.util.http.TlsFiles;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** What {@code agent --check} says of settings that are valid. Writes and runs nothing. */
+public final class SettingsCheck {
+  private SettingsCheck() {}
+
+  /** Returns one line for each thing that may surprise somebody. */
+  public static List<String> warnings(Settings settings, List<FileSpec> files, ConfigStore configuration) {
+    List<String> found = new ArrayList<>(SettingsReview.of(settings, files).warnings());
+    found.addAll(settings.misspeltVariables());
+    found.addAll(SettingsReview.unusableAddresses(settings));
+    found.addAll(unusableDirectory(settings));
+    found.addAll(expiredCertificates(settings, Instant.now()));
+    found.addAll(missingOwners(files));
+    files.forEach(file -> found.addAll(file.renderer().inputWarnings()));
+    found.addAll(MissingPrograms.of(settings, System.getenv()));
+    found.addAll(unknownNames(settings, files, configuration));
+    return found.stream().distinct().toList();
+  }
+
+  /**
+   * Checks that the services fit into the record of this node, together with the saved
+   * registrations if this user can read them.
+   *
+   * @throws SettingsException if they do not fit
+   */
+  public static void requireServicesFit(Settings settings) {
+    LocalServices saved = new LocalServices(Clock.systemUTC());
+    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    if (LocalServices.hasReadableRegistrations(confDir)) {
+      saved.open(Factories.store(notice -> {}), confDir);
+    }
+    requireServicesFit(settings, saved);
+  }
+
+  /** The same beside the services of a running process. */
+  public static void requireServicesFit(Settings settings, LocalServices present) {
+    Optional<String> excess = present.excess(settings.value(SettingsTable.SERVICES));
+    if (excess.isPresent()) {
+      throw new SettingsException(
+          List.of(settings.origin(SettingsTable.SERVICES) + ": services: " + excess.get()));
+    }
+  }
+
+  /** Returns the certificates that the other side rejects. A reload must still be possible. */
+  public static List<String> expiredCertificates(Settings settings, Instant now) {
+    List<String> found = new ArrayList<>();
+    for (Setting<Path> setting :
+        List.of(SettingsTable.API_CERT_FILE, SettingsTable.ETCD_CERT_FILE)) {
+      Optional<Path> file = settings.get(setting);
+      file.flatMap(TlsFiles::end)
+          .filter(now::isAfter)
+          .ifPresent(
+              end ->
+                  found.add(
+                      "%s: %s: the certificate in %s has expired at %s, so connections fail; renew it"
+                          .formatted(settings.origin(setting), setting, file.orElseThrow(), end)));
+    }
+    return found;
+  }
+
+  /** Returns the files that cannot be written, because their owner or group is missing here. */
+  static List<String> missingOwners(List<FileSpec> files) {
+    List<String> found = new ArrayList<>();
+    for (FileSpec file : files) {
+      try {
+        file.access().requireOwners(file.path());
+      } catch (StoreException e) {
+        found.add(String.valueOf(e.getMessage()));
+      }
+    }
+    return found;
+  }
+
+  /** Returns why nothing can be published from the directory that is followed, as it is now. */
+  static List<String> unusableDirectory(Settings settings) {
+    Setting<Path> setting = SettingsTable.WATCH_DIR;
+    return settings
+        .get(setting)
+        .map(path -> problem(path.toAbsolutePath().normalize()))
+        .filter(problem -> !problem.isEmpty())
+        .map(problem -> "%s: %s: %s".formatted(settings.origin(setting), setting, problem))
+        .stream()
+        .toList();
+  }
+
+  private static String problem(Path directory) {
+    if (Files.notExists(directory)) {
+      return directory + " does not exist; create or mount it, or name another directory";
+    } else if (Files.isRegularFile(directory)) {
+      return directory + " is a file; name a directory with a folder for each product";
+    }
+    File[] entries = directory.toFile().listFiles(entry -> !entry.getName().startsWith("."));
+    return entries != null
+            && Stream.of(entries).noneMatch(File::isDirectory)
+            && Stream.of(entries).anyMatch(SettingsCheck::isConfiguration)
+        ? "%s has files and no folder of a product; if it is that folder itself, name %s"
+            .formatted(directory, directory.resolveSibling(""))
+        : "";
+  }
+
+  private static boolean isConfiguration(File file) {
+    return ValueFormat.ENDINGS.keySet().stream().anyMatch(file.getName()::endsWith);
+  }
+
+  /** Returns names that the cluster does not have; none if the Serf agent does not answer. */
+  private static List<String> unknownNames(
+      Settings settings, List<FileSpec> files, ConfigStore configuration) {
+    FileStore store = Factories.store(notice -> {});
+    Snapshot snapshot;
+    try (SerfClient client = Factories.client(settings)) {
+      snapshot =
+          Factories.discovery(settings, files, store, configuration, warning -> {})
+              .preview(client.stats().agentName(), client.members());
+    } catch (SerfAuthException e) {
+      throw e; // A start fails as well.
+    } catch (SerfException e) {
+      return List.of(); // The settings may be written before the agent is installed.
+    }
+    List<String> found = new ArrayList<>();
+    for (FileSpec file : files) {
+      try {
+        if (!file.isPlain() && !file.renderer().wantsDistances()) {
+          FilePreview unused = FilePreview.of(file, snapshot, store); // A template asks for names.
+        }
+      } catch (RenderException | StoreException e) {
+        found.add(String.valueOf(e.getMessage()));
+      }
+    }
+    found.addAll(new SnapshotWarnings(settings, files).ofSettings(snapshot));
+    return found;
+  }
+}

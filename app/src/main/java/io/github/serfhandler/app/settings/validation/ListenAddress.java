@@ -1,0 +1,128 @@
+package io.github.serfhandler.app.settings.validation;
+
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.ServerSocket;
+import java.net.SocketException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds out why nothing can listen at an address, whoever uses it now. Stateless. */
+public final class ListenAddress {
+  /** The capability CAP_NET_BIND_SERVICE, as a bit of a line in {@code /proc/self/status}. */
+  private static final long MAY_BIND = 1 << 10;
+
+  private static final String CAPABILITIES = "CapEff:";
+
+  /** The settings with addresses, in the order in which {@code agent} opens them. */
+  private static final List<Setting<InetSocketAddress>> PLACES =
+      List.of(
+          SettingsTable.RPC_ADDR,
+          SettingsTable.PEER_LISTEN,
+          SettingsTable.API_LISTEN,
+          SettingsTable.DNS_LISTEN);
+
+  private ListenAddress() {}
+
+  /** Returns one line for each two settings with the same port: the second one never works. */
+  static List<String> conflicts(Settings settings) {
+    List<String> found = new ArrayList<>();
+    for (int i = 1; i < PLACES.size(); i++) {
+      Setting<InetSocketAddress> place = PLACES.get(i);
+      for (Setting<InetSocketAddress> earlier : PLACES.subList(0, i)) {
+        if (settings.get(place).isPresent()
+            && settings.get(earlier).isPresent()
+            && isSame(settings.value(place), settings.value(earlier))) {
+          found.add(
+              "%s: %s: %s is the port of %s as well; use another one"
+                  .formatted(settings.origin(place), place, settings.text(place), earlier));
+        }
+      }
+    }
+    return found;
+  }
+
+  /** Returns one line for each address that nothing can listen at as things are now. */
+  static List<String> unusable(Settings settings) {
+    List<String> found = new ArrayList<>();
+    for (Setting<InetSocketAddress> place : PLACES.subList(1, PLACES.size())) {
+      settings
+          .get(place)
+          .flatMap(ListenAddress::problem)
+          .ifPresent(
+              problem ->
+                  found.add(
+                      "%s: %s: %s: %s"
+                          .formatted(
+                              settings.origin(place), place, settings.text(place), problem)));
+    }
+    return found;
+  }
+
+  private static boolean isSame(InetSocketAddress one, InetSocketAddress other) {
+    InetAddress host = resolved(one);
+    InetAddress otherHost = resolved(other);
+    return one.getPort() == other.getPort()
+        && host != null
+        && otherHost != null
+        && (host.equals(otherHost)
+            || (host.isAnyLocalAddress() && isOwn(otherHost))
+            || (otherHost.isAnyLocalAddress() && isOwn(host)));
+  }
+
+  /** Whether this machine has an address; the Serf agent may run on another one. */
+  private static boolean isOwn(InetAddress address) {
+    try {
+      return address.isAnyLocalAddress() || NetworkInterface.getByInetAddress(address) != null;
+    } catch (SocketException e) {
+      return false;
+    }
+  }
+
+  private static InetAddress resolved(InetSocketAddress address) {
+    return new InetSocketAddress(address.getHostString(), 0).getAddress();
+  }
+
+  /** Returns why an address cannot be opened, with the remedy; empty if it can, or is in use. */
+  public static Optional<String> problem(InetSocketAddress listen) {
+    InetAddress host = resolved(listen);
+    if (host == null) {
+      return Optional.of("unknown host; write an address of this machine, as 127.0.0.1");
+    }
+    try (ServerSocket socket = new ServerSocket(0, 1, host)) {
+      return socket.isBound() && mayOpen(listen.getPort())
+          ? Optional.empty()
+          : Optional.of(
+              "this user may not open ports below 1024; use a higher one, or give the service"
+                  + " AmbientCapabilities=CAP_NET_BIND_SERVICE");
+    } catch (IOException e) {
+      return Optional.of(
+          "this machine does not have the address now; use one of its own, as 127.0.0.1 or 0.0.0.0"
+              + " for all");
+    }
+  }
+
+  /** Returns whether this process may open a port; also if that is unknown. */
+  private static boolean mayOpen(int port) {
+    try {
+      Path first = Path.of("/proc/sys/net/ipv4/ip_unprivileged_port_start");
+      if (port >= Integer.parseInt(Files.readString(first).strip())) {
+        return true;
+      }
+      return Files.readAllLines(Path.of("/proc/self/status")).stream()
+          .filter(line -> line.startsWith(CAPABILITIES))
+          .mapToLong(line -> Long.parseLong(line.substring(CAPABILITIES.length()).strip(), 16))
+          .allMatch(capabilities -> (capabilities & MAY_BIND) != 0);
+    } catch (IOException | NumberFormatException e) {
+      return true;
+    }
+  }
+}
