@@ -153,7 +153,7 @@ class ArchitectureTest {
   static final ArchRule A_PROCESS_HAS_ONE_LOCAL_CONFIGURATION =
       noClasses()
           .that()
-          .haveNameNotMatching(".*\\.Daemon")
+          .haveNameNotMatching(".*\\.DaemonState")
           .should()
           .callConstructor(LocalConfiguration.class);
 

@@ -59,7 +59,7 @@ public final class ChangeLogger implements SnapshotListener {
   private volatile List<Problem> agentProblems = List.of();
 
   private volatile List<Problem> fileProblems = List.of();
-  private Supplier<String> explanation = () -> "";
+  private final Supplier<String> explanation;
 
   /**
    * Creates one for a follower that has not started.
@@ -69,6 +69,7 @@ public final class ChangeLogger implements SnapshotListener {
    * @param file receives the state
    * @param checks returns warnings about what the files show; empty for a program without files,
    *     which logs the state of the agent only
+   * @param explanation returns why the Serf agent is unavailable; empty to use the connection error
    */
   public ChangeLogger(
       Logger log,
@@ -76,19 +77,16 @@ public final class ChangeLogger implements SnapshotListener {
       String agentAddr,
       String settings,
       StateFile file,
-      Optional<Function<Snapshot, List<String>>> checks) {
+      Optional<Function<Snapshot, List<String>>> checks,
+      Supplier<String> explanation) {
     this.log = log;
     this.clock = clock;
     this.agentAddr = agentAddr;
     this.settings = settings;
     this.file = file;
     this.checks = checks;
+    this.explanation = explanation;
     this.since = clock.instant();
-  }
-
-  /** Sets who may know better than the connection why the agent is away; empty if nobody does. */
-  public void explainLoss(Supplier<String> reason) {
-    explanation = reason;
   }
 
   @Override

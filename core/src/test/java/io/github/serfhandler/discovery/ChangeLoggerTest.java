@@ -49,7 +49,8 @@ class ChangeLoggerTest {
             "127.0.0.1:7373",
             "a.yml 2026",
             new StateFile(store, folder, ChangeLogger.STATUS_FILE, log),
-            Optional.of(snapshot -> List.copyOf(checks)));
+            Optional.of(snapshot -> List.copyOf(checks)),
+            () -> "");
     discovery =
         new Discovery(
             folder,

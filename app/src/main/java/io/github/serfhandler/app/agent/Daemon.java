@@ -1,7 +1,7 @@
 package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
-import io.github.serfhandler.app.agent.network.NetworkServices;
+import io.github.serfhandler.app.agent.Workload.Mode;
 import io.github.serfhandler.app.cli.Cli;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
@@ -10,24 +10,17 @@ import io.github.serfhandler.app.cli.StopSignal;
 import io.github.serfhandler.app.doctor.SettingsCheck;
 import io.github.serfhandler.app.log.StderrLoggerFinder;
 import io.github.serfhandler.app.settings.Factories;
-import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.legacy.FormerNames.FormerName;
-import io.github.serfhandler.app.settings.validation.SettingsReview;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
-import io.github.serfhandler.cluster.status.ClusterMonitor;
-import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.config.sync.PeerException;
-import io.github.serfhandler.config.sync.PeerSecret;
 import io.github.serfhandler.discovery.MembershipPoller;
 import io.github.serfhandler.exec.OwnRestart;
 import io.github.serfhandler.exec.ProgramRunner;
-import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.AgentConnection;
 import io.github.serfhandler.network.metrics.Metrics;
@@ -35,20 +28,11 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.problem.RecentIncidents;
-import io.github.serfhandler.render.RenderException;
-import io.github.serfhandler.service.registry.LocalServices;
-import io.github.serfhandler.service.replication.SerfKey;
-import io.github.serfhandler.source.ConfigSource;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
-import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -74,41 +58,28 @@ public final class Daemon {
   private static final long LOG_AFTER_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final StopSignal stop;
-  private final Function<Settings, Work> planner;
-  private final Metrics metrics = new Metrics(Clock.systemUTC(), System::nanoTime);
-
-  /** Keep their states when the settings are read again. */
-  private final LocalServices services = new LocalServices(Clock.systemUTC());
-
-  private final LocalConfiguration configuration = new LocalConfiguration();
-
-  private final ProblemList problems = new ProblemList(Clock.systemUTC());
+  private final Function<Settings, Workload> planner;
+  private final DaemonState state = DaemonState.create(this::client);
 
   /** Why the last change of the settings has no effect. */
   private volatile List<Problem> settingsProblems = List.of();
 
-  private final SerfKey serfKey = new SerfKey();
-  private final ClusterMonitor fleet =
-      new ClusterMonitor(
-          this::client, problems, Cli.version(), Clock.systemUTC(), System::nanoTime, LOG);
-
-  private final NetworkServices network =
-      new NetworkServices(metrics, services, configuration, problems, fleet);
-
   /** The settings in effect. */
   private volatile Settings latest;
 
-  private AgentConnection agent;
+  private AgentConnection connection;
 
   /** The directory stays locked when the settings are read again. */
   private @Nullable AgentLock lock;
 
-  private Daemon(StopSignal stop, Function<Settings, Work> planner, Settings settings) {
+  private Daemon(StopSignal stop, Function<Settings, Workload> planner, Settings settings) {
     this.stop = stop;
     this.planner = planner;
     this.latest = settings;
-    this.agent = connection(settings);
+    this.connection = connect(settings);
     String version = Cli.version();
+    Metrics metrics = state.metrics();
+    ProblemList problems = state.problems();
     metrics.source(
         "build",
         sink ->
@@ -123,7 +94,7 @@ public final class Daemon {
     metrics.source(
         "problems",
         sink -> {
-          fleet.look(/* isUrgent= */ false);
+          state.cluster().look(/* isUrgent= */ false);
           problems.collect(sink);
         });
     problems.own("reload", () -> settingsProblems);
@@ -132,32 +103,14 @@ public final class Daemon {
     problems.own("incidents", incidents::problems);
   }
 
-  /**
-   * What a command does. Immutable.
-   *
-   * @param files the files of discovery that are kept
-   * @param proxy handles events and queries; null if it does not receive them, nor configuration
-   * @param sources the stores that the fleet follows, by a short name; closed with this
-   * @param ownsCopy whether its configuration directory is the node's: it answers queries, and runs
-   *     what the rules run after a change
-   */
-  public record Work(
-      List<FileSpec> files,
-      @Nullable SerfHandlerProxy proxy,
-      Map<String, ConfigSource> sources,
-      boolean ownsCopy) {
-    /** Closes work that has not started. */
-    public void close() {
-      sources.values().forEach(ConfigSource::close);
-    }
-  }
-
   /** Work with its settings; {@code note} is logged when it has started. */
-  private record Plan(Settings settings, Work work, AgentConnection agent, String note) {}
+  private record Plan(Settings settings, Workload work, AgentConnection connection, String note) {}
 
   /** Runs a command that reads its settings again on SIGHUP, until a signal stops it. */
   public static int run(
-      Invocation invocation, Function<Settings, Work> planner, Function<Work, String> greeting)
+      Invocation invocation,
+      Function<Settings, Workload> planner,
+      Function<Workload, String> greeting)
       throws IOException, InterruptedException {
     StopSignal stop = StopSignal.install();
     stop.reloadOnHangup();
@@ -175,11 +128,11 @@ public final class Daemon {
       Invocation invocation,
       Settings settings,
       StopSignal stop,
-      Function<Settings, Work> planner,
-      Function<Work, String> greeting)
+      Function<Settings, Workload> planner,
+      Function<Workload, String> greeting)
       throws IOException, InterruptedException {
     StderrLoggerFinder.setLevel(settings.value(SettingsTable.LOG_LEVEL));
-    Work work = prepared(planner, settings);
+    Workload work = Workload.prepared(planner, settings);
     invocation.err().print(greeting.apply(work));
     invocation.err().flush();
     warn(settings);
@@ -215,18 +168,18 @@ public final class Daemon {
   }
 
   /** Does the work until a signal stops it. */
-  private int run(Settings settings, Work work) throws IOException, InterruptedException {
+  private int run(Settings settings, Workload work) throws IOException, InterruptedException {
     try (Lifecycle lifecycle = new Lifecycle()) {
-      lifecycle.add(Part.AGENT, () -> agent.close());
+      lifecycle.add(Part.AGENT, () -> connection.close());
       lifecycle.add(
           Part.PORTS,
           () -> {
-            network.close();
-            fleet.close();
+            state.network().close();
+            state.cluster().close();
           });
       lifecycle.add(Part.DIRECTORY, this::unlock);
-      checkKey(agent);
-      Plan plan = new Plan(settings, work, agent, "");
+      checkKey(connection);
+      Plan plan = new Plan(settings, work, connection, "");
       Settings before = null;
       while (true) {
         Agent running;
@@ -239,7 +192,7 @@ public final class Daemon {
           settingsRejected(e);
           LOG.log(Level.ERROR, "cannot start with the new settings: " + oneLine(e));
           plan.work().close();
-          plan = plan(before, plan, Daemon::prepared, "the old settings are in effect again");
+          plan = plan(before, plan, Workload::prepared, "the old settings are in effect again");
           before = null;
           continue;
         }
@@ -267,12 +220,12 @@ public final class Daemon {
     StderrLoggerFinder.setLevel(settings.value(SettingsTable.LOG_LEVEL));
     ProgramRunner.export(settings.variables());
     stop.allowToFinish(settings.value(SettingsTable.HANDLERS_TIMEOUT));
-    if (plan.agent() != agent) {
-      agent.close();
-      agent = plan.agent();
+    if (plan.connection() != connection) {
+      connection.close();
+      connection = plan.connection();
     }
     // Only if the agent hangs: otherwise the current step ends by itself.
-    stop.whenOverdue(agent::close);
+    stop.whenOverdue(connection::close);
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     AgentLock old = lock;
     if (old == null || !old.isOf(confDir)) {
@@ -280,14 +233,7 @@ public final class Daemon {
     }
     Agent running;
     try {
-      running =
-          new Agent(
-              settings,
-              plan.work(),
-              agent,
-              new Agent.Shared(
-                  metrics, services, network, configuration, problems, fleet, serfKey),
-              stop::wake);
+      running = new Agent(settings, plan.work(), connection, state, Timing.DEFAULT, stop::wake);
     } catch (RuntimeException e) {
       if (old != null && old != lock) {
         unlock();
@@ -326,7 +272,7 @@ public final class Daemon {
               plan(
                   plan.settings(),
                   plan,
-                  Daemon::prepared,
+                  Workload::prepared,
                   "somebody has removed the configuration directory; its files are written again");
         }
       } else if (!finishing && stop.takeReload()) {
@@ -335,8 +281,8 @@ public final class Daemon {
         next = reload(plan, "the Serf agent has a new key");
       }
       if (next != null) {
-        boolean keepsStream = next.agent() == agent && next.work().proxy() != null;
-        if (running.finish(/* last= */ false) && (keepsStream || agent.finish())) {
+        boolean keepsStream = next.connection() == connection && next.work().proxy().isPresent();
+        if (running.finish(/* last= */ false) && (keepsStream || connection.finish())) {
           return next;
         }
         if (!finishing) {
@@ -374,7 +320,7 @@ public final class Daemon {
     }
     long ended = System.nanoTime();
     logged = false;
-    while (!agent.finish()) {
+    while (!connection.finish()) {
       if (!logged && System.nanoTime() - ended > LOG_AFTER_NANOS) {
         logged = true;
         LOG.log(
@@ -405,16 +351,16 @@ public final class Daemon {
           .value(SettingsTable.CONF_DIR)
           .toAbsolutePath()
           .equals(plan.settings().value(SettingsTable.CONF_DIR).toAbsolutePath())) {
-        requireWritable(settings);
+        SettingsCheck.requireWritable(settings);
       }
-      if (plan.work().ownsCopy()) {
-        SettingsCheck.requireServicesFit(settings, services);
+      if (plan.work().mode() == Mode.AGENT) {
+        SettingsCheck.requireServicesFit(settings, state.services());
       }
       List<String> changes = settings.changesSince(plan.settings());
       String changed =
           changes.isEmpty() ? "none changed" : "changed: " + String.join(", ", changes);
       String note = "settings reloaded (%s); %s".formatted(cause, changed);
-      Plan next = plan(settings, plan, Daemon::checked, note);
+      Plan next = plan(settings, plan, Workload::checked, note);
       settingsProblems = List.of();
       return next;
     } catch (RuntimeException e) {
@@ -424,101 +370,28 @@ public final class Daemon {
     }
   }
 
-  /**
-   * At the start a directory may be missing for a while; a change must not leave one that works.
-   */
-  public static void requireWritable(Settings next) {
-    Path folder = next.value(SettingsTable.CONF_DIR).toAbsolutePath();
-    Path existing = folder;
-    while (existing.getParent() != null && !Files.exists(existing)) {
-      existing = existing.getParent();
-    }
-    if (!Files.isDirectory(existing) || !Files.isWritable(existing)) {
-      throw new SettingsException(
-          List.of(
-              "%s: conf_dir: cannot write to %s; allow this user to write there (with systemd, also by ReadWritePaths=), or use another directory"
-                  .formatted(next.origin(SettingsTable.CONF_DIR), existing)));
-    }
-  }
-
   /** Keeps the connection to the agent, and with it the event stream, if its settings are equal. */
   private Plan plan(
       Settings settings,
       Plan current,
-      BiFunction<Function<Settings, Work>, Settings, Work> loader,
+      BiFunction<Function<Settings, Workload>, Settings, Workload> loader,
       String note) {
     boolean sameAgent =
         settings.changesSince(current.settings()).stream().noneMatch(key -> key.startsWith("rpc."));
     if (sameAgent) {
-      return new Plan(settings, loader.apply(planner, settings), current.agent(), note);
+      return new Plan(settings, loader.apply(planner, settings), current.connection(), note);
     }
-    AgentConnection agent = connection(settings);
+    AgentConnection connection = connect(settings);
     try {
-      checkKey(agent);
-      return new Plan(settings, loader.apply(planner, settings), agent, note);
+      checkKey(connection);
+      return new Plan(settings, loader.apply(planner, settings), connection, note);
     } catch (RuntimeException e) {
-      agent.close();
+      connection.close();
       throw e;
     }
   }
 
-  /** As {@link #prepared}; also rejects settings with which a part of the agent cannot work. */
-  public static Work checked(Function<Settings, Work> planner, Settings settings) {
-    Work work = prepared(planner, settings);
-    try {
-      if (work.ownsCopy()) {
-        work.files().forEach(file -> file.renderer().prepare());
-        SettingsReview.of(settings, work.files()).requireWorking();
-      }
-      return work;
-    } catch (RuntimeException e) {
-      work.close();
-      throw asSettingsProblem(e);
-    }
-  }
-
-  /**
-   * Returns the work of the settings. A template or schema that is missing or wrong is not an error
-   * for {@code agent}: perhaps its application is not installed yet, and discovery must go on.
-   */
-  static Work prepared(Function<Settings, Work> planner, Settings settings) {
-    Work work = planner.apply(settings);
-    try {
-      SettingsReview.requireHarmless(
-          settings,
-          work.files(),
-          settings.get(SettingsTable.WATCH_DIR).filter(path -> work.sources().containsKey("dir")));
-      if (!work.ownsCopy()) {
-        work.files().forEach(file -> file.renderer().prepare());
-      }
-      if (work.proxy() != null) {
-        Optional<InetSocketAddress> unusedPort = Factories.peerListen(settings);
-        Optional<PeerSecret> unused = Factories.peerSecret(settings);
-      }
-      if (!work.sources().isEmpty()) {
-        Setting<Boolean> needed =
-            work.proxy() == null ? SettingsTable.EVENTS : SettingsTable.CONFIG_SYNC;
-        if (!settings.value(needed)) {
-          throw new FailedException(
-              "a store is to be followed, but %s is off (%s); turn it on"
-                  .formatted(needed, settings.origin(needed)));
-        }
-        Optional<SigningKey> unused = Factories.signingKey(settings);
-      }
-      return work;
-    } catch (RuntimeException e) {
-      work.close();
-      throw asSettingsProblem(e);
-    }
-  }
-
-  private static RuntimeException asSettingsProblem(RuntimeException e) {
-    return e instanceof RenderException
-        ? new SettingsException(String.valueOf(e.getMessage()), e)
-        : e;
-  }
-
-  private static AgentConnection connection(Settings settings) {
+  private static AgentConnection connect(Settings settings) {
     return new AgentConnection(
         Factories.client(settings), System.getLogger(SerfHandlerProxy.class.getPackageName()));
   }
@@ -528,9 +401,9 @@ public final class Daemon {
   }
 
   /** A wrong key at the start is a mistake to fix; later on, the agent may be restarting. */
-  private static void checkKey(AgentConnection agent) {
+  private static void checkKey(AgentConnection connection) {
     try {
-      AgentStats ignored = agent.client().stats();
+      AgentStats ignored = connection.client().stats();
     } catch (SerfAuthException e) {
       throw e;
     } catch (SerfException e) {

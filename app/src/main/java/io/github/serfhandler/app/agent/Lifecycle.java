@@ -20,6 +20,8 @@ public final class Lifecycle implements AutoCloseable {
    * They finish in the opposite order, because events are handled until the programs have ended.
    */
   public enum Part {
+    /** Publishes the keys that API clients write. */
+    API_WRITES,
     /** Bring changes of etcd and directories to the configuration. */
     STORES,
     /** Publishes what applications register. */

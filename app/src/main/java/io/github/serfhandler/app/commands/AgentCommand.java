@@ -2,6 +2,7 @@ package io.github.serfhandler.app.commands;
 
 import io.github.serfhandler.app.agent.AgentLock;
 import io.github.serfhandler.app.agent.Daemon;
+import io.github.serfhandler.app.agent.Workload;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
@@ -12,16 +13,12 @@ import io.github.serfhandler.app.commands.cluster.MembersCommand;
 import io.github.serfhandler.app.commands.service.UnitCommand;
 import io.github.serfhandler.app.dev.DevCluster;
 import io.github.serfhandler.app.doctor.SettingsCheck;
-import io.github.serfhandler.app.handlers.Handlers;
-import io.github.serfhandler.app.handlers.Stores;
-import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.handler.HandlerProvider;
-import io.github.serfhandler.handler.SerfHandlerProxy;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -77,11 +74,12 @@ final class AgentCommand {
       throw new UsageException("the private agents of --dev need no key; leave --rpc-auth out");
     }
     if (invocation.value(CHECK)) {
-      Daemon.Work work = Daemon.checked(now -> work(now, providers), invocation.settings());
+      Workload work =
+          Workload.checked(now -> Workload.agent(now, providers), invocation.settings());
       work.close();
       SettingsCheck.requireServicesFit(invocation.settings());
       if (UnitCommand.isInUnit(System.getenv())) { // In ExecReload, as the user of the service.
-        Daemon.requireWritable(invocation.settings());
+        SettingsCheck.requireWritable(invocation.settings());
       }
       SettingsCheck.warnings(invocation.settings(), work.files(), invocation.configStore())
           .forEach(invocation::warn);
@@ -122,7 +120,7 @@ final class AgentCommand {
             invocation,
             settings,
             stop,
-            now -> work(now, providers),
+            now -> Workload.agent(now, providers),
             work -> Welcome.text(settings, cluster, false));
     if (cluster != null && !cluster.first().isAlive()) {
       throw new FailedException("stopped, because the Serf agent dev1 ended; start it again");
@@ -152,15 +150,6 @@ final class AgentCommand {
     return own.get(listen).isPresent()
         ? own
         : own.with(listen, DevCluster.freeAddress(port), "--dev");
-  }
-
-  private static Daemon.Work work(Settings settings, List<HandlerProvider> providers) {
-    System.Logger log = System.getLogger(Handlers.class.getPackageName());
-    SerfHandlerProxy proxy =
-        settings.value(SettingsTable.EVENTS)
-            ? Handlers.load(settings, providers, /* isResident= */ true, log::log)
-            : null;
-    return new Daemon.Work(FileSetting.specs(settings), proxy, Stores.of(settings), true);
   }
 
   private static DevCluster start(Invocation invocation, StopSignal stop)

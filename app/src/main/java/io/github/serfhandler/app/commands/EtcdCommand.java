@@ -117,7 +117,8 @@ final class EtcdCommand implements Command.Work {
       ProductNodes fleet = new ProductNodes(client, invocation);
       ProductNodes.Answers answers =
           ask(update.key(), fleet, invocation).knowing(Optional.of(update.version()));
-      Optional<Version> newest = answers.newest(update.key(), Factories.trust(invocation.settings()));
+      Optional<Version> newest =
+          answers.newest(update.key(), Factories.trust(invocation.settings()));
       LastChange locked = change.isV3() ? null : remember(update, invocation);
       try {
         Update numbered = aboveNodes(update, newest);

@@ -117,7 +117,8 @@ final class ForkedNode implements LocalNode {
         new ArrayList<>(settings.get(SettingsTable.PRODUCTS).orElseGet(self::products));
     if (products.contains(ProductSubscription.ALL)
         || settings.value(SettingsTable.OBSERVE).contains(ProductSubscription.ALL)) {
-      return Factories.products(settings).subscription(Catalog.of(members()), self.name(), Set.of());
+      return Factories.products(settings)
+          .subscription(Catalog.of(members()), self.name(), Set.of());
     }
     // Updating the files reports illegal names in the tag.
     products.removeIf(product -> !NameRules.isLegal(product));
@@ -143,7 +144,8 @@ final class ForkedNode implements LocalNode {
       boolean hasAgent = new AgentClient(settings).isRunning();
       Path commands = confDir().resolve(StateFile.FOLDER).resolve(ChangeCommands.STATUS_FILE);
       ShownConfiguration files = new ShownConfiguration(hasAgent);
-      known = Factories.forkedReplica(settings, store(), files, !(hasAgent && Files.exists(commands)));
+      known =
+          Factories.forkedReplica(settings, store(), files, !(hasAgent && Files.exists(commands)));
       known.effects(files);
       replica = known;
     }

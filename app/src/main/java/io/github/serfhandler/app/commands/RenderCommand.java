@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.commands;
 
 import io.github.serfhandler.app.agent.Daemon;
+import io.github.serfhandler.app.agent.Workload;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
@@ -26,7 +27,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -57,11 +57,7 @@ final class RenderCommand {
     }
     return invocation.value(ONCE)
         ? MembersCommand.run(invocation, invocation.settings())
-        : Daemon.run(invocation, RenderCommand::work, work -> "");
-  }
-
-  private static Daemon.Work work(Settings settings) {
-    return new Daemon.Work(FileSetting.specs(settings), null, Map.of(), false);
+        : Daemon.run(invocation, Workload::render, work -> "");
   }
 
   /**

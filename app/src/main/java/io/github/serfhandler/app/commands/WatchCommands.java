@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.commands;
 
 import io.github.serfhandler.app.agent.Daemon;
+import io.github.serfhandler.app.agent.Workload;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.handlers.Stores;
@@ -9,14 +10,11 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.settings.validation.SettingsReview;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.handler.ConfigHandler;
-import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.directory.DirectorySource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
@@ -72,15 +70,11 @@ final class WatchCommands {
       Invocation invocation, String name, BiFunction<Settings, String, ConfigSource> opener)
       throws IOException, InterruptedException {
     String agent = invocation.settings().text(SettingsTable.RPC_ADDR);
+    String shortName = name.substring(name.indexOf(' ') + 1);
+    String argument = invocation.argument(0).orElse("");
     return Daemon.run(
         invocation,
-        settings -> {
-          ConfigSource source = opener.apply(settings, invocation.argument(0).orElse(""));
-          SerfHandlerProxy proxy = new SerfHandlerProxy();
-          proxy.register(SerfHandlerProxy.DEFAULT, new ConfigHandler());
-          String shortName = name.substring(name.indexOf(' ') + 1);
-          return new Daemon.Work(List.of(), proxy, Map.of(shortName, source), false);
-        },
+        settings -> Workload.watch(shortName, opener.apply(settings, argument)),
         work -> {
           String store = SafeText.escape(work.sources().values().iterator().next().name());
           return "The fleet of the Serf agent at %s follows %s\nStop with ctrl-c.\n"

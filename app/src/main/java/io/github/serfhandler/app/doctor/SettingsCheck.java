@@ -35,7 +35,8 @@ public final class SettingsCheck {
   private SettingsCheck() {}
 
   /** Returns one line for each thing that may surprise somebody. */
-  public static List<String> warnings(Settings settings, List<FileSpec> files, ConfigStore configuration) {
+  public static List<String> warnings(
+      Settings settings, List<FileSpec> files, ConfigStore configuration) {
     List<String> found = new ArrayList<>(SettingsReview.of(settings, files).warnings());
     found.addAll(settings.misspeltVariables());
     found.addAll(SettingsReview.unusableAddresses(settings));
@@ -69,6 +70,23 @@ public final class SettingsCheck {
     if (excess.isPresent()) {
       throw new SettingsException(
           List.of(settings.origin(SettingsTable.SERVICES) + ": services: " + excess.get()));
+    }
+  }
+
+  /**
+   * At the start a directory may be missing for a while; a change must not leave one that works.
+   */
+  public static void requireWritable(Settings next) {
+    Path folder = next.value(SettingsTable.CONF_DIR).toAbsolutePath();
+    Path existing = folder;
+    while (existing.getParent() != null && !Files.exists(existing)) {
+      existing = existing.getParent();
+    }
+    if (!Files.isDirectory(existing) || !Files.isWritable(existing)) {
+      throw new SettingsException(
+          List.of(
+              "%s: conf_dir: cannot write to %s; allow this user to write there (with systemd, also by ReadWritePaths=), or use another directory"
+                  .formatted(next.origin(SettingsTable.CONF_DIR), existing)));
     }
   }
 

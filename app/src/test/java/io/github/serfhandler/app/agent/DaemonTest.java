@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -52,10 +53,13 @@ class DaemonTest {
     Settings settings = SettingsLoader.load(Map.of(), Map.of("--config-sync", "off"));
     assertThatThrownBy(
             () ->
-                Daemon.prepared(
+                Workload.prepared(
                     unused ->
-                        new Daemon.Work(
-                            List.of(), new SerfHandlerProxy(), Map.of("test", store), true),
+                        new Workload(
+                            Workload.Mode.AGENT,
+                            List.of(),
+                            Optional.of(new SerfHandlerProxy()),
+                            Map.of("test", store)),
                     settings))
         .isInstanceOf(FailedException.class)
         .hasMessageContaining("config.sync is off");
@@ -141,10 +145,12 @@ class DaemonTest {
     Settings settings =
         SettingsLoader.load(
             Map.of(), Map.of("--api-listen", "127.0.0.1:8500", "--dns-listen", "127.0.0.1:8500"));
-    Function<Settings, Daemon.Work> planner =
-        unused -> new Daemon.Work(List.of(), new SerfHandlerProxy(), Map.of(), true);
-    assertThat(Daemon.prepared(planner, settings).files()).isEmpty();
-    assertThatThrownBy(() -> Daemon.checked(planner, settings))
+    Function<Settings, Workload> planner =
+        unused ->
+            new Workload(
+                Workload.Mode.AGENT, List.of(), Optional.of(new SerfHandlerProxy()), Map.of());
+    assertThat(Workload.prepared(planner, settings).files()).isEmpty();
+    assertThatThrownBy(() -> Workload.checked(planner, settings))
         .hasMessage(
             "--dns-listen: dns.listen: 127.0.0.1:8500 is the port of api.listen as well;"
                 + " use another one");
@@ -155,17 +161,22 @@ class DaemonTest {
   void startsWithoutTheTemplateAndTheSchemaOfAnApplication(@TempDir Path folder)
       throws IOException {
     Path file = folder.resolve("settings.yml");
-    Function<Settings, Daemon.Work> planner =
-        now -> new Daemon.Work(FileSetting.specs(now), new SerfHandlerProxy(), Map.of(), true);
+    Function<Settings, Workload> planner =
+        now ->
+            new Workload(
+                Workload.Mode.AGENT,
+                FileSetting.specs(now),
+                Optional.of(new SerfHandlerProxy()),
+                Map.of());
     Files.writeString(file, "files.render: [template=/none/app.tmpl:app.conf]");
     Settings template = SettingsLoader.load(Map.of(), Map.of("--config", file.toString()));
-    assertThat(Daemon.prepared(planner, template).files()).hasSize(4);
-    assertThatThrownBy(() -> Daemon.checked(planner, template))
+    assertThat(Workload.prepared(planner, template).files()).hasSize(4);
+    assertThatThrownBy(() -> Workload.checked(planner, template))
         .hasMessageContaining("there is no file /none/app.tmpl");
     Files.writeString(file, "config.rules: [{match: shop/*, schema: /none/app.json}]");
     Settings schema = SettingsLoader.load(Map.of(), Map.of("--config", file.toString()));
-    assertThat(Daemon.prepared(planner, schema).files()).hasSize(3);
-    assertThatThrownBy(() -> Daemon.checked(planner, schema))
+    assertThat(Workload.prepared(planner, schema).files()).hasSize(3);
+    assertThatThrownBy(() -> Workload.checked(planner, schema))
         .hasMessage(file + ":1: config.rules: schema /none/app.json: no such file; check the path");
   }
 }

@@ -23,7 +23,7 @@ final class FileGroups {
   /** The configuration that the nodes get one after the other. */
   private final Set<String> inTurns = ConcurrentHashMap.newKeySet();
 
-  /** See {@link ManagedFiles#drains}; null while nobody knows. */
+  /** See {@link ManagedFiles#start}; null while nobody knows. */
   private volatile @Nullable LongSupplier drainedAt;
 
   /** Until when commands wait for the plain files; null if they do not. */

@@ -54,14 +54,13 @@ public final class ManagedFiles implements AutoCloseable {
   private final System.Logger log;
   private final StateFile statusFile;
   private final int plainFiles;
+  private final KeyReaders readers;
 
   @GuardedBy("this")
   private @Nullable Snapshot last;
 
   @GuardedBy("this")
   private boolean closed;
-
-  private volatile KeyReaders readers = KeyReaders.NONE;
 
   /** Whether {@link #prepare} has given a new snapshot. */
   private volatile boolean prepared;
@@ -73,9 +72,11 @@ public final class ManagedFiles implements AutoCloseable {
   ManagedFiles(
       List<FileSpec> files,
       List<? extends FollowUp> followUps,
+      KeyReaders readers,
       FileGroup.Context context,
       Path confDir,
       System.Logger log) {
+    this.readers = readers;
     this.log = log;
     this.threads = new SharedThreads("files", log);
     this.groups = context.groups();
@@ -118,7 +119,8 @@ public final class ManagedFiles implements AutoCloseable {
   /** Does the same without commands for changes of the configuration. */
   public static ManagedFiles start(
       List<FileSpec> files, FileStore store, Path confDir, System.Logger log) {
-    return start(files, List.of(), store, confDir, log);
+    long created = System.nanoTime();
+    return start(files, List.of(), KeyReaders.NONE, () -> created, store, confDir, log);
   }
 
   /**
@@ -126,16 +128,23 @@ public final class ManagedFiles implements AutoCloseable {
    *
    * @param files see {@link #requireDistinct}
    * @param followUps what follows changes of the configuration, each with another command
+   * @param readers the other programs whose restarts are effects of a change
+   * @param drainedAt returns when a command last drained or undrained a service of this node, as
+   *     {@link System#nanoTime}. A reload that restarts such a service is not waited for, and the
+   *     changes that the restart causes in the files trigger no further reload.
    * @param log receives each change of state once
    */
   public static ManagedFiles start(
       List<FileSpec> files,
       List<? extends FollowUp> followUps,
+      KeyReaders readers,
+      LongSupplier drainedAt,
       FileStore store,
       Path confDir,
       System.Logger log) {
     FileGroup.Context context = context(store, confDir, log::log, /* once= */ false);
-    ManagedFiles started = new ManagedFiles(files, followUps, context, confDir, log);
+    context.groups().drains(drainedAt);
+    ManagedFiles started = new ManagedFiles(files, followUps, readers, context, confDir, log);
     started.threads.start();
     return started;
   }
@@ -219,26 +228,12 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Sets who knows when a command has drained a service of this node, or brought it back, as {@link
-   * System#nanoTime}. A reload that restarts such a service is not waited for, and what its restart
-   * changes in the files needs no other one.
-   */
-  public void drains(LongSupplier time) {
-    groups.drains(time);
-  }
-
-  /**
    * Tells whether the nodes get a key one after the other. Then its commands run at once: in a time
    * slot of their own, they would hold up all nodes behind this one.
    */
   public void takesTurns(String key, boolean takes) {
     groups.takesTurns(key, takes);
     readers.takesTurns(key, takes);
-  }
-
-  /** Sets the other programs whose restarts count as effects of a change. */
-  public void readers(KeyReaders others) {
-    readers = others;
   }
 
   /** Returns the other programs that follow a key, {@code PRODUCT/KEY}. */

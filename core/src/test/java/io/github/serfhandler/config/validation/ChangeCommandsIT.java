@@ -6,6 +6,7 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.managed.KeyReaders;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.testing.RecordingLog;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests commands with real processes, threads and times. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ChangeCommandsIT {
+  private final long created = System.nanoTime();
   private static final Duration LONG = Duration.ofSeconds(60);
   private static final Key KEY = new Key("shop", "db");
 
@@ -50,7 +52,9 @@ class ChangeCommandsIT {
     FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
     ChangeCommands changes = new ChangeCommands(rules, store, folder, log);
     return new Commands(
-        changes, ManagedFiles.start(List.of(), changes.followUps(), store, folder, log));
+        changes,
+        ManagedFiles.start(
+            List.of(), changes.followUps(), KeyReaders.NONE, () -> created, store, folder, log));
   }
 
   @Test

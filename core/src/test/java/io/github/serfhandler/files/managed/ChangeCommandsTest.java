@@ -101,7 +101,8 @@ class ChangeCommandsTest {
               FileGroup.Context.twoBuffers(),
               new FileGroups());
       changes = new ChangeCommands(List.of(rules), store, folder, log);
-      files = new ManagedFiles(List.of(), changes.followUps(), context, folder, log);
+      files =
+          new ManagedFiles(List.of(), changes.followUps(), KeyReaders.NONE, context, folder, log);
     }
 
     void changed(Key key, Version version) {

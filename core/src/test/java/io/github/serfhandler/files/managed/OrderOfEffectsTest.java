@@ -128,7 +128,7 @@ class OrderOfEffectsTest {
               store,
               folder,
               log);
-      files = new ManagedFiles(specs(), changes.followUps(), context, folder, log);
+      files = new ManagedFiles(specs(), changes.followUps(), KeyReaders.NONE, context, folder, log);
     }
 
     private List<FileSpec> specs() {

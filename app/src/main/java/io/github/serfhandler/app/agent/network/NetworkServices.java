@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -52,9 +53,19 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
 
   private volatile Settings settings = Settings.defaults();
   private volatile @Nullable Snapshot latest;
-  private volatile @Nullable LocalPublisher publisher;
-  private volatile LocalStatus work = LocalStatus.NONE;
-  private volatile Map<String, Supplier<String>> statuses = Map.of();
+  private volatile Backend backend = new Backend(LocalStatus.NONE, Map.of(), Optional.empty());
+
+  /**
+   * The objects behind the API that a reload replaces.
+   *
+   * @param status what the dashboard shows of this process
+   * @param statusFiles the current content of each status file, by its name
+   * @param publisher publishes the keys that clients write; empty while that is not possible
+   */
+  public record Backend(
+      LocalStatus status,
+      Map<String, Supplier<String>> statusFiles,
+      Optional<LocalPublisher> publisher) {}
 
   /**
    * Creates one without open ports.
@@ -77,19 +88,9 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     this.fleet = fleet;
   }
 
-  /** Sets who publishes the keys that clients of the API write; null while nobody can. */
-  public void publisher(@Nullable LocalPublisher next) {
-    publisher = next;
-  }
-
-  /** Sets what the dashboard shows of this process. */
-  public void work(LocalStatus next) {
-    work = next;
-  }
-
-  /** Sets who tells commands what the status files should have now, by their names. */
-  public void statuses(Map<String, Supplier<String>> next) {
-    statuses = next;
+  /** Serves requests from this backend instead of the previous one. */
+  public void attach(Backend next) {
+    backend = next;
   }
 
   /** Opens and closes ports as the settings say, soon and on another thread. */
@@ -218,10 +219,10 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
                   configuration.index(next),
                   problems,
                   fleet,
-                  () -> work,
-                  name -> statuses.getOrDefault(name, () -> "").get(),
+                  () -> backend.status(),
+                  name -> backend.statusFiles().getOrDefault(name, () -> "").get(),
                   () -> latest,
-                  () -> publisher,
+                  () -> backend.publisher().orElse(null),
                   () -> Factories.client(settings))
               : DnsService.start(next, metrics, fleet.reach()::asked);
       service = opened;

@@ -84,7 +84,9 @@ public final class CatalogCommands {
     try (SerfClient client = Factories.client(settings)) {
       Catalog members = Factories.records(settings).apply(Catalog.of(client.members()));
       Catalog catalog =
-          isJson ? Factories.metadata(invocation.configStore(), notice -> {}).apply(members) : members;
+          isJson
+              ? Factories.metadata(invocation.configStore(), notice -> {}).apply(members)
+              : members;
       GuardState state =
           new GuardStateFile(Factories.store(notice -> {}), settings.value(SettingsTable.CONF_DIR))
               .read(invocation::warn);
@@ -280,7 +282,8 @@ public final class CatalogCommands {
 
   private static int nodes(Invocation invocation) {
     try (SerfClient client = Factories.client(invocation.settings())) {
-      Catalog members = Factories.records(invocation.settings()).apply(Catalog.of(client.members()));
+      Catalog members =
+          Factories.records(invocation.settings()).apply(Catalog.of(client.members()));
       nodes(members, invocation.value(Rows.FORMAT)).print(invocation);
     }
     return ExitStatus.DONE;

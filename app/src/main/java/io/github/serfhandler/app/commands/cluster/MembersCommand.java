@@ -75,7 +75,8 @@ public final class MembersCommand implements Command.Work {
     boolean hasOthers = !settings.value(SettingsTable.FILES_RENDER).isEmpty();
     // Beside the asking: with many members the guard's memory takes as long to read as they do.
     FutureTask<Discovery> task =
-        new FutureTask<>(() -> Factories.discovery(settings, files, store, configuration, warnings));
+        new FutureTask<>(
+            () -> Factories.discovery(settings, files, store, configuration, warnings));
     Thread reader = new Thread(task, "guard-memory");
     reader.setDaemon(true);
     reader.start();

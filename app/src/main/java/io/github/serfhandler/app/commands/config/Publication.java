@@ -281,7 +281,8 @@ public final class Publication {
         && invocation.given(VERSION).isEmpty()) {
       answers = fleet.askBeforeChange(key, LAST_CHANCE);
     }
-    NextVersion next = NextVersion.of(key, own, answers, Factories.trust(settings), invocation::warn);
+    NextVersion next =
+        NextVersion.of(key, own, answers, Factories.trust(settings), invocation::warn);
     warnOfStore(key, answers);
     if (base.isPresent()) {
       next.checkBase(base.get());

@@ -48,9 +48,7 @@ public final class TagsCommands {
   }
 
   private static int change(
-      Invocation invocation,
-      AgentClient agent,
-      BiFunction<ServiceTags, String, ServiceTags> change)
+      Invocation invocation, AgentClient agent, BiFunction<ServiceTags, String, ServiceTags> change)
       throws IOException, InterruptedException {
     List<String> entries = new ArrayList<>();
     for (String argument : invocation.arguments()) {

@@ -1,0 +1,37 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.status.ClusterMonitor;
+import io.github.serfhandler.cluster.status.ConfigFreshness;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.files.managed.ManagedFiles;
+import io.github.serfhandler.render.ServiceName;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Monitors the status of the other nodes and the reachability of the services that this node uses.
+ *
+ * @param replica empty if this node receives no configuration
+ */
+record ClusterModule(Context context, ManagedFiles files, Optional<Replica> replica)
+    implements AgentModule {
+  @Override
+  public void register(Registry registry) {
+    ClusterMonitor cluster = context.state().cluster();
+    cluster.use(
+        context.stateFile(KnownNodes.FILE), replica.map(ClusterModule::freshness).orElse(null));
+    Optional<List<ServiceName>> uses = context.settings().get(SettingsTable.USES);
+    cluster.reach().configure(uses, context.workload().files(), files::unreached);
+    registry.listen(Stage.CLUSTER, cluster);
+    registry.housekeeping.add(cluster::writeStatus);
+  }
+
+  private static ConfigFreshness freshness(Replica replica) {
+    ConfigFreshness freshness = new ConfigFreshness(replica, System::nanoTime);
+    replica.addListener(freshness);
+    return freshness;
+  }
+}

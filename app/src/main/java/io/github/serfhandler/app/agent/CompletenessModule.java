@@ -1,0 +1,33 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.cluster.reachability.RequiredServices;
+import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.service.replication.MissingRecords;
+import io.github.serfhandler.service.replication.MissingRecords.Cause;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Reports missing service records, and required services that have no instance.
+ *
+ * @param cause returns the most likely reason why a record is missing
+ */
+record CompletenessModule(Context context, Supplier<Cause> cause) implements AgentModule {
+  @Override
+  public void register(Registry registry) {
+    Settings settings = context.settings();
+    MissingRecords missing =
+        new MissingRecords(context.records(), cause, System::nanoTime, Daemon.LOG);
+    List<ServiceName> names = new ArrayList<>(settings.get(SettingsTable.USES).orElse(List.of()));
+    settings.value(SettingsTable.FILES_RENDER).forEach(file -> names.addAll(file.services()));
+    RequiredServices required = new RequiredServices(names);
+    registry.listen(Stage.COMPLETENESS, missing, required);
+    registry.report(Duration.ZERO, missing::problems);
+    registry.report(context.timing().restartGrace(), required::problems);
+  }
+}

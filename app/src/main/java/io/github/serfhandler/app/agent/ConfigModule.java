@@ -1,0 +1,104 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsException;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.publish.SigningKey;
+import io.github.serfhandler.config.sync.ConfigSync;
+import io.github.serfhandler.config.sync.PeerException;
+import io.github.serfhandler.config.sync.SyncSettings;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.handler.ConfigHandler;
+import io.github.serfhandler.handler.SerfHandlerProxy;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Keeps this node's replica of the configuration, and synchronizes it with the other nodes. */
+final class ConfigModule implements AgentModule {
+  final Replica replica;
+
+  /** Empty if {@code config.sync} is off, or if no handler receives configuration. */
+  final Optional<ConfigSync> sync;
+
+  private final Context context;
+  private final Settings settings;
+
+  /** Opens the peer port, and throws a {@link PeerException} if that fails. */
+  ConfigModule(Context context, SerfHandlerProxy proxy) throws InterruptedException {
+    this.context = context;
+    settings = context.settings();
+    replica = Factories.replica(settings, context.state().configuration().store(settings));
+    if (!settings.value(SettingsTable.CONFIG_TRUSTED).isEmpty()) {
+      try {
+        replica.store().forgetBlocked().forEach(Context::warn);
+      } catch (RejectedException | StoreException e) {
+        Context.warn("cannot look for keys that an unsigned version blocks: " + e.getMessage());
+      }
+    }
+    boolean isSynchronized =
+        settings.value(SettingsTable.CONFIG_SYNC) && receivesConfiguration(proxy, Context::warn);
+    sync = isSynchronized ? Optional.of(openSync()) : Optional.empty();
+  }
+
+  private ConfigSync openSync() {
+    return new ConfigSync(
+        new SyncSettings(
+            settings.value(SettingsTable.CONFIG_SYNC_MAX),
+            Factories.limits(settings),
+            Factories.peerSecret(settings),
+            Factories.peerListen(settings)),
+        replica,
+        context.state().configuration().index(settings),
+        context.client(),
+        context.store(),
+        context.confDir(),
+        System::nanoTime,
+        Context.log(ConfigSync.class));
+  }
+
+  @Override
+  public void register(Registry registry) {
+    sync.ifPresent(
+        running -> {
+          registry.lifecycle.add(Part.CONFIG_SYNC, running::close);
+          registry.listen(Stage.CONFIG_SYNC, running);
+          registry.report(context.timing().retryGrace(), running::problems);
+          registry.metrics.add(running::collect);
+        });
+  }
+
+  /**
+   * Returns whether a handler passes configuration messages to this node's copy. Without one this
+   * node would send digests and ignore those of the others.
+   */
+  static boolean receivesConfiguration(SerfHandlerProxy proxy, Consumer<String> warnings) {
+    if (proxy.handlers().stream().anyMatch(handler -> handler instanceof ConfigHandler)) {
+      return true;
+    }
+    warnings.accept(
+        "this node does not synchronise its configuration, because no handler processes the"
+            + " messages: register a ConfigHandler beside your own for the role default, or set"
+            + " config.sync to off");
+    return false;
+  }
+
+  /** Signs what this node publishes by itself or for a client, if it has a key for that. */
+  Update signed(Update update) {
+    try {
+      Optional<SigningKey> key = Factories.ownSigningKey(settings);
+      if (key.isEmpty() && Factories.trust(settings).requiresSignature()) {
+        throw new RejectedException(
+            "config.trusted demands a signature; set config.signing_key_file on this node, or publish the key from another one");
+      }
+      return key.isPresent() ? key.get().sign(update) : update;
+    } catch (SettingsException e) {
+      throw new RejectedException(String.valueOf(e.getMessage()));
+    }
+  }
+}

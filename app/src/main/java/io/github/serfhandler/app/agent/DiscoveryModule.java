@@ -1,0 +1,90 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Workload.Mode;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.config.metadata.CatalogMetadata;
+import io.github.serfhandler.config.metadata.MetadataWatcher;
+import io.github.serfhandler.config.metadata.PublishedMetadata;
+import io.github.serfhandler.discovery.Discovery;
+import io.github.serfhandler.discovery.MembershipPoller;
+import io.github.serfhandler.discovery.MembershipPoller.FollowSettings;
+import io.github.serfhandler.discovery.NodeDistances;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.files.FileSpec;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Polls the members of the Serf agent, and passes each snapshot to the other modules. */
+final class DiscoveryModule implements AgentModule {
+  final MembershipPoller poller;
+  private final Context context;
+  private final Runnable wake;
+  private final CatalogMetadata metadata;
+
+  DiscoveryModule(Context context, List<SnapshotListener> listeners, Runnable wake) {
+    this.context = context;
+    this.wake = wake;
+    Settings settings = context.settings();
+    SerfClient client = context.client();
+    List<FileSpec> files = context.workload().files();
+    metadata = Factories.metadata(context.state().configuration().store(settings), Context::warn);
+    Discovery discovery =
+        Factories.discovery(
+            settings, files, context.store(), Context::warn, context.records(), metadata);
+    discovery.measure(NodeDistances.resident(client::coordinate, System::nanoTime));
+    if (context.workload().mode() == Mode.AGENT) {
+      discovery.restoreOwn(context.state().services()::missingIn);
+    }
+    FollowSettings intervals = intervals(settings, files);
+    poller =
+        new MembershipPoller(
+            client::stats, client::members, discovery, intervals, System::nanoTime, listeners);
+  }
+
+  private static FollowSettings intervals(Settings settings, List<FileSpec> files) {
+    FollowSettings defaults = FollowSettings.DEFAULTS;
+    if (files.isEmpty()) {
+      // The members matter only for the size of the fleet.
+      return new FollowSettings(
+          Duration.ofSeconds(1), Duration.ofSeconds(5), defaults.membersMax(), defaults.retryMax());
+    }
+    Duration longest = settings.value(SettingsTable.POLL_MEMBERS_MAX);
+    Duration shortest = defaults.membersMin();
+    return new FollowSettings(
+        settings.value(SettingsTable.POLL_PROBE),
+        shortest.compareTo(longest) < 0 ? shortest : longest,
+        longest,
+        defaults.retryMax());
+  }
+
+  @Override
+  public void register(Registry registry) {
+    context.records().onChange(this::refresh);
+    context.connection().onMemberEvent(this::pollSoon);
+    if (context.workload().mode() == Mode.AGENT || !context.workload().files().isEmpty()) {
+      MetadataWatcher published = context.state().configuration().metadata(context.settings());
+      Consumer<PublishedMetadata> listener =
+          next -> {
+            metadata.use(next);
+            refresh();
+          };
+      published.addListener(listener);
+      registry.lifecycle.add(Part.REGISTERED, () -> published.removeListener(listener));
+    }
+  }
+
+  private void refresh() {
+    poller.refresh();
+    wake.run();
+  }
+
+  private void pollSoon() {
+    poller.hint();
+    wake.run();
+  }
+}

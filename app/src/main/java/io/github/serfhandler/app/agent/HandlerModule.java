@@ -1,0 +1,57 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.app.handlers.Handlers;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.handler.SerfHandlerProxy;
+import io.github.serfhandler.handler.dispatch.AgentHandlers;
+import io.github.serfhandler.handler.dispatch.AgentHandlers.HandlerLimits;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+
+/** Delivers events and queries to the handlers. */
+final class HandlerModule implements AgentModule, SnapshotListener {
+  final AgentHandlers handlers;
+  private final Context context;
+
+  HandlerModule(
+      Context context, SerfHandlerProxy proxy, ConfigModule config, Duration responseDelay) {
+    this.context = context;
+    handlers =
+        new AgentHandlers(
+            context.connection(),
+            proxy,
+            HandlerLimits.of(
+                context.settings().value(SettingsTable.HANDLERS_TIMEOUT),
+                context.settings().value(SettingsTable.HANDLERS_QUEUE),
+                responseDelay),
+            config.replica,
+            context.confDir(),
+            context.store(),
+            Context.log(SerfHandlerProxy.class));
+  }
+
+  @Override
+  public void register(Registry registry) {
+    registry.lifecycle.add(Part.HANDLERS, handlers::finish, handlers::close);
+    registry.listen(Stage.DIAGNOSTICS, this);
+    registry.listen(Stage.HANDLERS, handlers);
+    registry.report(context.timing().retryGrace(), handlers::problems);
+    registry.metrics.add(handlers::collect);
+    registry.housekeeping.add(handlers::writeStatus);
+    registry.onForcedStop.add(() -> handlers.stopAt(System.nanoTime()));
+  }
+
+  /** Warns if the Serf agent also starts serf-handler for each event. */
+  @Override
+  public void reached() {
+    try {
+      Handlers.twice(context.settings(), context.client().stats()).ifPresent(Context::warn);
+    } catch (SerfException e) {
+      Daemon.LOG.log(Level.DEBUG, "cannot read the event handlers of Serf: " + e.getMessage());
+    }
+  }
+}

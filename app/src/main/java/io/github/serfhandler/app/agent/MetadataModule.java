@@ -1,0 +1,43 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.config.metadata.MetadataWatcher;
+import io.github.serfhandler.config.metadata.PublishedMetadata;
+import io.github.serfhandler.service.legacy.MetadataPublisher;
+import java.time.Clock;
+import java.util.function.Consumer;
+
+/** Publishes the metadata of registered services as configuration keys, for older nodes. */
+final class MetadataModule implements AgentModule {
+  private final Context context;
+  private final MetadataPublisher publisher;
+
+  MetadataModule(Context context, ConfigModule config) {
+    this.context = context;
+    publisher =
+        new MetadataPublisher(
+            context.state().services(),
+            config.replica,
+            config::signed,
+            config.sync.orElse(null),
+            Clock.systemUTC(),
+            Math::random,
+            Context.log(MetadataPublisher.class));
+  }
+
+  @Override
+  public void register(Registry registry) {
+    MetadataWatcher published = context.state().configuration().metadata(context.settings());
+    Consumer<PublishedMetadata> listener = publisher::show;
+    published.addListener(listener);
+    registry.lifecycle.add(
+        Part.METADATA,
+        () -> {
+          published.removeListener(listener);
+          publisher.close();
+        });
+    registry.listen(Stage.METADATA, publisher);
+    registry.report(context.timing().retryGrace(), publisher::problems);
+  }
+}

@@ -1,0 +1,87 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.problem.LastingProblems;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.util.MetricSink;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Collects what the modules of an {@link Agent} contribute. Confined to the main thread. */
+final class Registry {
+  /**
+   * The order in which listeners receive a snapshot. Within one stage, they receive it in the order
+   * of their registration.
+   */
+  enum Stage {
+    SERF_AGENT_STATE,
+    NETWORK,
+    /** Precedes {@link #SERVICES}, which passes the local services to the record exchange. */
+    REPLICATION,
+    SERVICES,
+    CLUSTER,
+    COMPLETENESS,
+    DIAGNOSTICS,
+    /** Precedes {@link #HANDLERS}, so that handlers read current files. */
+    FILES,
+    SUPERVISED_PROGRAMS,
+    CONFIG_SYNC,
+    HANDLERS,
+    SOURCES,
+    METADATA
+  }
+
+  final Lifecycle lifecycle = new Lifecycle();
+
+  /** The sources of metrics, which any thread may call. */
+  final List<Consumer<MetricSink>> metrics = new ArrayList<>();
+
+  /** The current content of each status file, by its name, for commands on this machine. */
+  final Map<String, Supplier<String>> statusFiles = new HashMap<>();
+
+  /** The receivers of user events, which run on the event thread and must not block. */
+  final List<Consumer<UserEvent>> userEvents = new ArrayList<>();
+
+  /** The tasks that run every {@link Timing#housekeeping}, and while the members change. */
+  final List<Runnable> housekeeping = new ArrayList<>();
+
+  /** The tasks that run after each step, even if the step failed with an internal error. */
+  final List<Runnable> afterStep = new ArrayList<>();
+
+  /** The tasks that run when the daemon stops without waiting for work in progress. */
+  final List<Runnable> onForcedStop = new ArrayList<>();
+
+  private final Map<Stage, List<SnapshotListener>> listeners = new EnumMap<>(Stage.class);
+  private final List<LastingProblems> problems = new ArrayList<>();
+
+  /** Registers a module, and returns it for the modules that depend on it. */
+  <M extends AgentModule> M add(M module) {
+    module.register(this);
+    return module;
+  }
+
+  void listen(Stage stage, SnapshotListener... added) {
+    listeners.computeIfAbsent(stage, unused -> new ArrayList<>()).addAll(List.of(added));
+  }
+
+  List<SnapshotListener> listeners() {
+    return listeners.values().stream().flatMap(List::stream).toList();
+  }
+
+  /** Reports each problem of a thread-safe source once it has lasted for the grace period. */
+  void report(Duration gracePeriod, Supplier<List<Problem>> source) {
+    problems.add(new LastingProblems(source, gracePeriod, System::nanoTime));
+  }
+
+  /** Returns the problems of all modules. Any thread may call this after the last registration. */
+  List<Problem> problems() {
+    return problems.stream().flatMap(source -> source.get().stream()).toList();
+  }
+}

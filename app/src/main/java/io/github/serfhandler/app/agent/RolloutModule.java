@@ -1,0 +1,53 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.cluster.rollout.NodeEffects;
+import io.github.serfhandler.cluster.rollout.NodeRollouts;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.supervisor.SupervisedPrograms;
+import io.github.serfhandler.config.validation.Rule;
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.discovery.SnapshotListener;
+import java.time.Clock;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Takes part in rolling updates, and resumes those that an earlier process had begun. */
+final class RolloutModule implements AgentModule, SnapshotListener {
+  private final Context context;
+  private final Replica replica;
+  private final SupervisedPrograms programs;
+  private final NodeRollouts rollouts;
+
+  RolloutModule(Context context, Replica replica, FilesModule files, List<Rule> rules)
+      throws InterruptedException {
+    this.context = context;
+    this.replica = replica;
+    programs = files.programs;
+    Predicate<Key> hasCommand =
+        key -> rules.stream().anyMatch(rule -> rule.run().isPresent() && rule.match().matches(key));
+    rollouts =
+        new NodeRollouts(
+            replica,
+            new NodeEffects(files.files, hasCommand, context.state().services()),
+            Clock.systemUTC(),
+            System::nanoTime,
+            System.getLogger("io.github.serfhandler.rollout"));
+  }
+
+  @Override
+  public void register(Registry registry) {
+    registry.lifecycle.add(Part.ROLLOUTS, rollouts::close);
+    registry.listen(Stage.SUPERVISED_PROGRAMS, this);
+    registry.report(context.timing().retryGrace(), rollouts::problems);
+    registry.metrics.add(rollouts::collect);
+    replica.turns(rollouts); // The replica receives the messages about staged versions.
+  }
+
+  @Override
+  public void passed(PassResult result) {
+    programs.offer(result.snapshot());
+  }
+}

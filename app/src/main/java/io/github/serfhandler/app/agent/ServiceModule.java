@@ -1,0 +1,37 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.service.registry.ServiceMonitor;
+import java.io.IOException;
+
+/** Checks and announces the services of this node, from the first snapshot on. */
+final class ServiceModule implements AgentModule {
+  private final Context context;
+  private final LocalServices services;
+  private final ServiceMonitor monitor;
+
+  ServiceModule(Context context) throws IOException {
+    this.context = context;
+    services = context.state().services();
+    services.open(context.store(), context.confDir());
+    services.configure(context.settings().value(SettingsTable.SERVICES));
+    monitor =
+        new ServiceMonitor(
+            services, context.client(), context.store(), context.confDir(), System.nanoTime());
+  }
+
+  @Override
+  public void register(Registry registry) {
+    registry.lifecycle.add(Part.CHECKS, monitor::close);
+    registry.listen(Stage.SERVICES, monitor);
+    registry.report(context.timing().retryGrace(), monitor::problems);
+    registry.report(context.timing().retryGrace(), context.state().serfKey()::problems);
+    registry.metrics.add(monitor::collect);
+    registry.statusFiles.put(
+        ServiceMonitor.STATUS_FILE, () -> services.status(/* hasValues= */ true));
+    registry.housekeeping.add(services::refresh);
+  }
+}

@@ -1,0 +1,106 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.app.diagnostics.MachineProblems;
+import io.github.serfhandler.app.diagnostics.ProblemReport;
+import io.github.serfhandler.app.diagnostics.SnapshotWarnings;
+import io.github.serfhandler.app.doctor.MissingPrograms;
+import io.github.serfhandler.app.log.StderrLoggerFinder;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.client.SerfAuthException;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.discovery.ChangeLogger;
+import io.github.serfhandler.discovery.NameConflict;
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.problem.ProblemList;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Reports the state of the Serf agent, of this machine and of the settings. */
+final class StatusModule implements AgentModule, SnapshotListener {
+  final ChangeLogger logger;
+  final MachineProblems machine;
+  private final Context context;
+  private final StateFile statusFile;
+  private final StateFile problemsFile;
+  private final SnapshotWarnings warnings;
+  private final NameConflict conflict;
+  private final ProblemReport report;
+
+  /** Whether the Serf agent rejected the RPC key in the last step. */
+  private boolean isKeyRejected;
+
+  private long nextKeyAttempt = System.nanoTime();
+
+  StatusModule(Context context) {
+    this.context = context;
+    Settings settings = context.settings();
+    List<FileSpec> files = context.workload().files();
+    statusFile = context.stateFile(ChangeLogger.STATUS_FILE);
+    problemsFile = context.stateFile(ProblemList.STATUS_FILE);
+    warnings = new SnapshotWarnings(settings, files);
+    conflict = new NameConflict(context.client(), System::nanoTime);
+    logger =
+        new ChangeLogger(
+            Daemon.LOG,
+            Clock.systemUTC(),
+            settings.text(SettingsTable.RPC_ADDR),
+            settings.fileVersion(),
+            statusFile,
+            files.isEmpty() ? Optional.empty() : Optional.of(warnings),
+            conflict::reason);
+    machine =
+        new MachineProblems(
+            settings, () -> MissingPrograms.besideChecks(settings, System.getenv()));
+    report = new ProblemReport(context.state().problems(), problemsFile);
+  }
+
+  @Override
+  public void register(Registry registry) {
+    Timing timing = context.timing();
+    registry.lifecycle.add(Part.AGENT, conflict::close);
+    registry.listen(Stage.SERF_AGENT_STATE, conflict, logger, context.state().metrics());
+    registry.listen(Stage.DIAGNOSTICS, report, this);
+    registry.report(Duration.ZERO, conflict::problems);
+    registry.report(timing.restartGrace(), logger::problems);
+    registry.report(timing.retryGrace(), warnings::omissions);
+    registry.report(timing.retryGrace(), machine::disk);
+    registry.report(timing.restartGrace(), machine::programs);
+    registry.report(Duration.ZERO, machine::failures);
+    registry.report(timing.deploymentGrace(), machine::settings);
+    registry.metrics.add(StderrLoggerFinder::collect);
+    registry.statusFiles.put(ChangeLogger.STATUS_FILE, statusFile::latest);
+    registry.statusFiles.put(ProblemList.STATUS_FILE, problemsFile::latest);
+    registry.afterStep.add(report::update);
+  }
+
+  @Override
+  public void lost(SerfException reason, boolean wasReachable) {
+    isKeyRejected = reason instanceof SerfAuthException;
+  }
+
+  @Override
+  public void passed(PassResult result) {
+    isKeyRejected = false;
+  }
+
+  /**
+   * Returns whether the Serf agent rejects the RPC key and only the secrets of the settings have
+   * changed, so that a reload is safe. True at most once in {@link Timing#keyRetry}.
+   */
+  boolean hasNewKey() {
+    long now = System.nanoTime();
+    if (!isKeyRejected || now - nextKeyAttempt < 0 || !machine.hasOnlyNewSecrets()) {
+      return false;
+    }
+    nextKeyAttempt = now + context.timing().keyRetry().toNanos();
+    return true;
+  }
+}

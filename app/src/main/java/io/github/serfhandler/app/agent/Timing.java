@@ -1,0 +1,34 @@
+package io.github.serfhandler.app.agent;
+
+import java.time.Duration;
+
+/**
+ * The delays and intervals of an {@link Agent} and its modules. Immutable.
+ *
+ * @param retryGrace how long a problem that a retry may solve must last before it is reported
+ * @param restartGrace how long a restart of the Serf agent may take before it is reported
+ * @param deploymentGrace how long changed settings may wait for a reload before that is reported
+ * @param errorRetry the delay before the next step after an internal error
+ * @param keyRetry the minimum interval between two attempts with a new RPC key
+ * @param housekeeping the interval of housekeeping while the members do not change
+ * @param watchResponseDelay how long {@code watch} delays a response to a query, so that an {@code
+ *     agent} on the same node responds first
+ */
+record Timing(
+    Duration retryGrace,
+    Duration restartGrace,
+    Duration deploymentGrace,
+    Duration errorRetry,
+    Duration keyRetry,
+    Duration housekeeping,
+    Duration watchResponseDelay) {
+  static final Timing DEFAULT =
+      new Timing(
+          Duration.ofSeconds(2),
+          Duration.ofSeconds(5),
+          Duration.ofMinutes(2),
+          Duration.ofSeconds(1),
+          Duration.ofMinutes(1),
+          Duration.ofSeconds(1),
+          Duration.ofMillis(300));
+}

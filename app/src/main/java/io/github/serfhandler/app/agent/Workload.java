@@ -1,0 +1,141 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.doctor.MissingPrograms;
+import io.github.serfhandler.app.handlers.Handlers;
+import io.github.serfhandler.app.handlers.Stores;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.FileSetting;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsException;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.settings.validation.SettingsReview;
+import io.github.serfhandler.config.publish.SigningKey;
+import io.github.serfhandler.config.sync.PeerSecret;
+import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.handler.ConfigHandler;
+import io.github.serfhandler.handler.HandlerProvider;
+import io.github.serfhandler.handler.SerfHandlerProxy;
+import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.source.ConfigSource;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * What the {@link Daemon} runs with one version of the settings. Immutable.
+ *
+ * @param files the files that it keeps current
+ * @param proxy the handlers; empty if the daemon receives no events, queries or configuration
+ * @param sources the configuration sources that it watches, by a short name
+ */
+public record Workload(
+    Mode mode,
+    List<FileSpec> files,
+    Optional<SerfHandlerProxy> proxy,
+    Map<String, ConfigSource> sources) {
+  /** The command, which selects the {@link Modules}. Only {@code agent} represents the node. */
+  public enum Mode {
+    AGENT,
+    RENDER,
+    WATCH
+  }
+
+  /** Returns the workload of {@code agent}, which also runs the handlers of these providers. */
+  public static Workload agent(Settings settings, List<HandlerProvider> providers) {
+    System.Logger log = Context.log(Handlers.class);
+    Optional<SerfHandlerProxy> proxy =
+        settings.value(SettingsTable.EVENTS)
+            ? Optional.of(Handlers.load(settings, providers, /* isResident= */ true, log::log))
+            : Optional.empty();
+    return new Workload(Mode.AGENT, FileSetting.specs(settings), proxy, Stores.of(settings));
+  }
+
+  /** Returns the workload of {@code render}. */
+  public static Workload render(Settings settings) {
+    return new Workload(Mode.RENDER, FileSetting.specs(settings), Optional.empty(), Map.of());
+  }
+
+  /** Returns the workload of {@code watch} for one source. */
+  public static Workload watch(String name, ConfigSource source) {
+    SerfHandlerProxy proxy = new SerfHandlerProxy();
+    proxy.register(SerfHandlerProxy.DEFAULT, new ConfigHandler());
+    return new Workload(Mode.WATCH, List.of(), Optional.of(proxy), Map.of(name, source));
+  }
+
+  /** As {@link #prepared}; also rejects settings with which a part of the agent cannot work. */
+  public static Workload checked(Function<Settings, Workload> planner, Settings settings) {
+    Workload work = prepared(planner, settings);
+    try {
+      if (work.mode() == Mode.AGENT) {
+        work.files().forEach(file -> file.renderer().prepare());
+        SettingsReview.of(settings, work.files()).requireWorking();
+      }
+      return work;
+    } catch (RuntimeException e) {
+      work.close();
+      throw asSettingsProblem(e);
+    }
+  }
+
+  /**
+   * Returns the work of the settings. A template or schema that is missing or wrong is not an error
+   * for {@code agent}: perhaps its application is not installed yet, and discovery must go on.
+   */
+  static Workload prepared(Function<Settings, Workload> planner, Settings settings) {
+    Workload work = planner.apply(settings);
+    try {
+      SettingsReview.requireHarmless(
+          settings,
+          work.files(),
+          settings.get(SettingsTable.WATCH_DIR).filter(path -> work.sources().containsKey("dir")));
+      if (work.mode() != Mode.AGENT) {
+        work.files().forEach(file -> file.renderer().prepare());
+      }
+      if (work.proxy().isPresent()) {
+        Optional<InetSocketAddress> unusedPort = Factories.peerListen(settings);
+        Optional<PeerSecret> unused = Factories.peerSecret(settings);
+      }
+      if (!work.sources().isEmpty()) {
+        Setting<Boolean> needed =
+            work.proxy().isEmpty() ? SettingsTable.EVENTS : SettingsTable.CONFIG_SYNC;
+        if (!settings.value(needed)) {
+          throw new FailedException(
+              "a store is to be followed, but %s is off (%s); turn it on"
+                  .formatted(needed, settings.origin(needed)));
+        }
+        Optional<SigningKey> unused = Factories.signingKey(settings);
+      }
+      return work;
+    } catch (RuntimeException e) {
+      work.close();
+      throw asSettingsProblem(e);
+    }
+  }
+
+  private static RuntimeException asSettingsProblem(RuntimeException e) {
+    return e instanceof RenderException
+        ? new SettingsException(String.valueOf(e.getMessage()), e)
+        : e;
+  }
+
+  /** Returns the warnings about the settings that are logged at each start and reload. */
+  List<String> warnings(Settings settings) {
+    List<String> found = new ArrayList<>(MissingPrograms.of(settings, System.getenv()));
+    if (mode == Mode.AGENT) {
+      SettingsReview review = SettingsReview.of(settings, files);
+      found.addAll(review.failures());
+      found.addAll(review.warnings());
+    }
+    return found;
+  }
+
+  /** Closes the sources of a workload that has not started. */
+  public void close() {
+    sources.values().forEach(ConfigSource::close);
+  }
+}
