@@ -14,6 +14,7 @@ import io.github.serfhandler.files.DebounceDelay;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.managed.ManagedFiles;
+import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.render.Renderer;
 import io.github.serfhandler.template.TemplateRenderer;
 import io.github.serfhandler.util.Utf8Buffer;
@@ -127,7 +128,7 @@ public final class FilesProgram {
   /** Returns what is pending after the files were written. */
   private static String follow(ManagedFiles files, PassResult pass) {
     files.offer(pass.snapshot());
-    while (files.progress().reason().startsWith("updating")) {
+    while (files.progress().stage() == Progress.Stage.UNDER_WAY) {
       LockSupport.parkNanos(100_000);
     }
     return files.progress().reason();

@@ -239,9 +239,9 @@ class ConfigFiles {
       return names;
     } catch (DirectoryIteratorException e) {
       IOException cause = new IOException(e.getMessage(), e);
-      throw new StoreException("cannot read the directory", directory, cause);
+      throw StoreException.listing(directory, cause);
     } catch (IOException e) {
-      throw new StoreException("cannot read the directory", directory, e);
+      throw StoreException.listing(directory, e);
     }
     return names;
   }

@@ -83,7 +83,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
       try {
         return part.isEmpty() ? Optional.empty() : Optional.of(parse(part.get()));
       } catch (NewerFormatException e) {
-        throw new StoreException("cannot read", file, e);
+        throw StoreException.reading(file, e);
       }
     }
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {

@@ -191,7 +191,7 @@ public final class FileStore {
     } catch (NoSuchFileException e) {
       return Optional.empty();
     } catch (IOException e) {
-      throw new StoreException(StoreException.CANNOT_READ, file, e);
+      throw StoreException.reading(file, e);
     }
   }
 
@@ -204,7 +204,7 @@ public final class FileStore {
     } catch (NoSuchFileException e) {
       return Optional.empty();
     } catch (IOException e) {
-      throw new StoreException(StoreException.CANNOT_READ, file, e);
+      throw StoreException.reading(file, e);
     }
   }
 

@@ -15,7 +15,6 @@ import java.util.Locale;
  */
 public final class StoreException extends RuntimeException {
   static final String CANNOT_WRITE = "cannot write";
-  public static final String CANNOT_READ = "cannot read";
 
   private static final long serialVersionUID = 1;
 
@@ -25,17 +24,31 @@ public final class StoreException extends RuntimeException {
    * @param path the file as the caller named it
    */
   public StoreException(String operation, Path path, IOException cause) {
-    super(operation + " " + path + ": " + explain(operation, path, cause), cause);
+    this(operation, /* isRead= */ false, path, cause);
   }
 
-  private static String explain(String operation, Path path, IOException e) {
+  private StoreException(String operation, boolean isRead, Path path, IOException cause) {
+    super(operation + " " + path + ": " + explain(isRead, path, cause), cause);
+  }
+
+  /** Explains why a file cannot be read. */
+  public static StoreException reading(Path file, IOException cause) {
+    return new StoreException("cannot read", /* isRead= */ true, file, cause);
+  }
+
+  /** Explains why a directory cannot be listed. */
+  public static StoreException listing(Path directory, IOException cause) {
+    return new StoreException("cannot read the directory", /* isRead= */ true, directory, cause);
+  }
+
+  private static String explain(boolean isRead, Path path, IOException e) {
     String place = e instanceof FileSystemException at && at.getFile() != null ? at.getFile() : "";
     if (e instanceof ClosedByInterruptException) {
       return "interrupted";
     } else if (e instanceof AccessDeniedException) {
       return "permission denied"
           + (place.isEmpty() || place.equals(path.toString()) ? "" : " at " + place)
-          + (operation.startsWith(CANNOT_READ)
+          + (isRead
               ? "; use sudo, or make it readable for this user"
               : "; let this user write in "
                   + path.toAbsolutePath().getParent()

@@ -64,7 +64,7 @@ class StoreExceptionTest {
   @Test
   void suggestsSudoToAReader() {
     IOException fault = new AccessDeniedException("/conf/f");
-    assertThat(new StoreException("cannot read", FILE, fault))
+    assertThat(StoreException.reading(FILE, fault))
         .hasMessage(
             "cannot read /conf/f: permission denied;"
                 + " use sudo, or make it readable for this user");

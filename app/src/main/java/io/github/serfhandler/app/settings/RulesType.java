@@ -33,9 +33,8 @@ final class RulesType extends MappingType<Rule> {
       String text;
       try {
         text = SmallFile.read(file, Schema.MAX_BYTES);
-      } catch (IllegalArgumentException e) {
-        String problem = String.valueOf(e.getMessage());
-        return Schema.unusable(file, problem.substring(problem.indexOf(": ") + 2));
+      } catch (SmallFile.UnusableException e) {
+        return Schema.unusable(file, e.reason);
       }
       return Schema.parse(file, text);
     }

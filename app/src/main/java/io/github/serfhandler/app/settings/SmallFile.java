@@ -24,27 +24,37 @@ public final class SmallFile {
     try (InputStream in = Files.newInputStream(path)) {
       bytes = in.readNBytes(maxBytes + 1);
     } catch (NoSuchFileException e) {
-      throw problem(path, ": no such file; check the path");
+      throw new UnusableException(path, "", "no such file; check the path");
     } catch (AccessDeniedException e) {
-      throw problem(path, ": permission denied; use sudo, or make it readable for this user");
+      throw new UnusableException(
+          path, "", "permission denied; use sudo, or make it readable for this user");
     } catch (IOException e) {
-      throw problem(
+      throw new UnusableException(
           path,
+          "",
           Files.isDirectory(path)
-              ? ": is a directory; name a file"
-              : ": cannot be read: " + SafeText.escape(String.valueOf(e.getMessage())));
+              ? "is a directory; name a file"
+              : "cannot be read: " + SafeText.escape(String.valueOf(e.getMessage())));
     }
     if (bytes.length > maxBytes) {
-      throw problem(path, ": is longer than " + maxBytes + " bytes; is it the right file?");
+      throw new UnusableException(
+          path, "", "is longer than " + maxBytes + " bytes; is it the right file?");
     }
     try {
       return WrittenText.decode(bytes);
     } catch (WrittenText.EncodingException e) {
-      throw problem(path, ":" + e.line() + ": is " + e.reason());
+      throw new UnusableException(path, ":" + e.line(), "is " + e.reason());
     }
   }
 
-  private static IllegalArgumentException problem(Path path, String text) {
-    return new IllegalArgumentException(SafeText.escape(path.toString()) + text);
+  /** The file cannot be used; {@link #reason} says why, without naming the file. */
+  static final class UnusableException extends IllegalArgumentException {
+    private static final long serialVersionUID = 1;
+    final String reason;
+
+    private UnusableException(Path path, String line, String reason) {
+      super(SafeText.escape(path.toString()) + line + ": " + reason);
+      this.reason = reason;
+    }
   }
 }

@@ -83,7 +83,7 @@ final class ValueFiles {
       Path path = key.file(confDir);
       if (Files.exists(path.resolveSibling(""))
           && !Files.isExecutable(path.resolveSibling(""))) { // Else it looks missing.
-        throw new StoreException("cannot read", path, new AccessDeniedException(path.toString()));
+        throw StoreException.reading(path, new AccessDeniedException(path.toString()));
       }
       isChanged |= ifChanged(path, file -> files.put(key, VisibleFile.read(store, file, key)));
     }

@@ -56,7 +56,7 @@ public record FilePreview(
     try {
       return spec.access().isSet(SafePath.of(spec.path()).file());
     } catch (IOException e) {
-      throw new StoreException(StoreException.CANNOT_READ, spec.path(), e);
+      throw StoreException.reading(spec.path(), e);
     }
   }
 

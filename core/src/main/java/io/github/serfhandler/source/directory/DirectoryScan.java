@@ -217,7 +217,7 @@ final class DirectoryScan {
   private static void requireCheckedOut(Path root) throws SourceException {
     Optional<String> reason = MissingCheckout.ofRoot(root);
     if (reason.isPresent()) {
-      throw new SourceException("the directory " + root + " cannot be read: it " + reason.get());
+      throw new UnreadableRootException(root, "it " + reason.get());
     }
   }
 

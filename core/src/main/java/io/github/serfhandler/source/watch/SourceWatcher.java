@@ -22,6 +22,7 @@ import io.github.serfhandler.source.SourceEntry;
 import io.github.serfhandler.source.SourceException;
 import io.github.serfhandler.source.SourceFeed;
 import io.github.serfhandler.source.SourceListing;
+import io.github.serfhandler.source.directory.UnreadableRootException;
 import io.github.serfhandler.source.watch.SourceComparison.Decision;
 import io.github.serfhandler.source.watch.SourceComparison.Outcome;
 import io.github.serfhandler.util.Backoff;
@@ -44,6 +45,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Follows one store: has a {@link SourceComparison} decide about what it reports, and publishes the
@@ -118,6 +120,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
   /** As {@link SourceStatus#state}. */
   private volatile String state = "starting";
+
+  /** Why the source cannot be read, without the name of the source; null unless it is failing. */
+  private volatile @Nullable String failureReason;
 
   /** The files of the last listing that yield no key. */
   private volatile IgnoredFiles ignored = new IgnoredFiles();
@@ -242,6 +247,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       reason = "internal error " + failure;
       log.error(reason, failure);
     }
+    failureReason = failure instanceof UnreadableRootException root ? root.reason() : reason;
     state = Sources.FAILING + reason;
     count("failures");
     log.log(failures.add(reason) ? Level.WARNING : Level.DEBUG, reason + "; trying again");
@@ -379,6 +385,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         }
       }
       state = FOLLOWING;
+      failureReason = null;
       failures.clear();
       worker.signal();
     }
@@ -743,13 +750,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     Set<Key> lost = settings.deletes() == DeletePolicy.ON ? snapshot.retained() : Set.of();
     List<Problem> found = new ArrayList<>(log.problems(snapshot::keys, lost, ignored.describe()));
     found.addAll(checkout.problems());
-    String now = state;
-    if (now.startsWith(Sources.FAILING)) {
-      found.add(
-          Problem.critical(Kind.CONFIG, source.name() + " cannot be read")
-              .because(
-                  now.substring(Sources.FAILING.length())
-                      .replace("the " + source.name() + " cannot be read: ", "")));
+    String reason = failureReason;
+    if (reason != null) {
+      found.add(Problem.critical(Kind.CONFIG, source.name() + " cannot be read").because(reason));
     }
     return found;
   }

@@ -19,6 +19,7 @@ import io.github.serfhandler.util.Names;
 import io.github.serfhandler.util.advice.Nearest;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -140,9 +141,9 @@ public final class PublishCommands {
         isStandardInput ? StandardStreams.in() : Files.newInputStream(Path.of(file))) {
       return in.readNBytes(max + 1);
     } catch (IOException | InvalidPathException e) {
-      String reason = FailedException.describe(e); // It often begins with the name.
-      String what = reason.startsWith(name + ": ") ? "" : name + ": ";
-      throw new FailedException("cannot read " + what + reason, e);
+      boolean namesFile = e instanceof FileSystemException known && name.equals(known.getFile());
+      String what = namesFile ? "" : name + ": ";
+      throw new FailedException("cannot read " + what + FailedException.describe(e), e);
     }
   }
 
