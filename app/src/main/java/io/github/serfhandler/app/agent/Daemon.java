@@ -7,6 +7,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StopSignal;
+import io.github.serfhandler.app.control.AgentLock;
 import io.github.serfhandler.app.doctor.SettingsCheck;
 import io.github.serfhandler.app.log.StderrLoggerFinder;
 import io.github.serfhandler.app.settings.Factories;

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.network.NetworkServices;
 import io.github.serfhandler.app.cli.Cli;
+import io.github.serfhandler.app.settings.LocalConfiguration;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.network.metrics.Metrics;

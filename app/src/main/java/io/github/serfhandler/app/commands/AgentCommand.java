@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.commands;
 
-import io.github.serfhandler.app.agent.AgentLock;
 import io.github.serfhandler.app.agent.Daemon;
 import io.github.serfhandler.app.agent.Workload;
 import io.github.serfhandler.app.cli.Command;
@@ -11,6 +10,7 @@ import io.github.serfhandler.app.cli.StopSignal;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.commands.cluster.MembersCommand;
 import io.github.serfhandler.app.commands.service.UnitCommand;
+import io.github.serfhandler.app.control.AgentLock;
 import io.github.serfhandler.app.dev.DevCluster;
 import io.github.serfhandler.app.doctor.SettingsCheck;
 import io.github.serfhandler.app.settings.Origin;

@@ -2,7 +2,7 @@ package io.github.serfhandler.app.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.serfhandler.app.agent.AgentLock;
+import io.github.serfhandler.app.control.AgentLock;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.config.Key;

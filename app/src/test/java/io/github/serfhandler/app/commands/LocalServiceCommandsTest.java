@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.github.serfhandler.app.agent.AgentLock;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.app.commands.service.DrainWait;
+import io.github.serfhandler.app.control.AgentLock;
 import io.github.serfhandler.app.control.CommandRoutes;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.catalog.Instance;

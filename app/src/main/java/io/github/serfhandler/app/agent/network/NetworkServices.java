@@ -1,7 +1,7 @@
 package io.github.serfhandler.app.agent.network;
 
-import io.github.serfhandler.app.agent.LocalConfiguration;
 import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.LocalConfiguration;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.github.serfhandler.app.agent.LocalConfiguration;
 import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.LocalConfiguration;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.client.SerfClient;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.github.serfhandler.app.agent.LocalConfiguration;
 import io.github.serfhandler.app.settings.ConfigStoreSettings;
+import io.github.serfhandler.app.settings.LocalConfiguration;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.catalog.Instance;

@@ -1,9 +1,6 @@
-package io.github.serfhandler.app.agent;
+package io.github.serfhandler.app.settings;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.serfhandler.app.settings.ConfigStoreSettings;
-import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.metadata.MetadataWatcher;

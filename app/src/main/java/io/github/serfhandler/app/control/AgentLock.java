@@ -1,9 +1,8 @@
-package io.github.serfhandler.app.agent;
+package io.github.serfhandler.app.control;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.github.serfhandler.app.cli.FailedException;
-import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.util.FileLock;
@@ -110,19 +109,19 @@ public final class AgentLock implements AutoCloseable {
   }
 
   /** Returns whether this is the lock of a directory. */
-  boolean isOf(Path other) {
+  public boolean isOf(Path other) {
     return confDir.equals(other);
   }
 
   /** Returns whether somebody has removed the file, and the directory is in use again. */
-  boolean isLost() {
+  public boolean isLost() {
     return channel != null
         && Files.notExists(AgentClient.lockFile(confDir))
         && Files.exists(confDir.resolve(StateFile.FOLDER));
   }
 
   /** Lets the next process wait for the end of this one. */
-  void noteStop() {
+  public void noteStop() {
     if (channel != null) {
       write(channel, STOPPING);
     }

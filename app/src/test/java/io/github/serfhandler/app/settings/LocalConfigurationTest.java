@@ -1,9 +1,7 @@
-package io.github.serfhandler.app.agent;
+package io.github.serfhandler.app.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
