@@ -141,7 +141,7 @@ class MainIT {
       assertThat(result.status()).isZero();
     }
     List<String> loaded = Files.readAllLines(classes);
-    assertThat(loaded).anyMatch(line -> line.contains("app.commands.CatalogCommands"));
+    assertThat(loaded).anyMatch(line -> line.contains("app.commands.cluster.CatalogCommands"));
     assertThat(loaded)
         .noneMatch(line -> line.contains("org.snakeyaml"))
         .noneMatch(line -> line.contains("java.util.logging"))
