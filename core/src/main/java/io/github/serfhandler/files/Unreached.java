@@ -2,6 +2,7 @@ package io.github.serfhandler.files;
 
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -17,7 +18,7 @@ import java.util.stream.Stream;
  */
 public record Unreached(String service, SortedMap<String, String> reasons, boolean isRejected) {
   /** How a reason begins if the instance takes connections, and its answer is the fault. */
-  public static final String ANSWERS = "it answers ";
+  public static final String ANSWERS = LegacyReasons.ANSWERS;
 
   public Unreached {
     reasons = Collections.unmodifiableSortedMap(new TreeMap<>(reasons));
@@ -29,7 +30,11 @@ public record Unreached(String service, SortedMap<String, String> reasons, boole
         ? Stream.empty()
         : Stream.of(
             Problem.warning(Kind.SERVICE, "HAProxy cannot check " + service)
-                .because(reasons.firstKey() + ": " + reasons.get(reasons.firstKey()))
+                .because(
+                    reasons.firstKey()
+                        + ": "
+                        + LegacyReasons.readFailure(reasons.getOrDefault(reasons.firstKey(), ""))
+                            .text())
                 .fix("set host (files.render) to the name that the application accepts"));
   }
 }

@@ -12,6 +12,9 @@ import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Connections;
@@ -183,9 +186,9 @@ public final class HaproxyUpdater implements LiveUpdate {
         }
         long since = server.stopped() ? stoppedSince.getOrDefault(server.path(), now) : now;
         if (REJECTED.matcher(check).find()) {
-          rejections.put(node, cause(check));
+          rejections.put(node, LegacyReasons.write(cause(check)));
         } else if (now - since >= PATIENCE.toNanos()) {
-          reasons.put(node, cause(check));
+          reasons.put(node, LegacyReasons.write(cause(check)));
         }
       }
       String service = backend.service().toString();
@@ -202,22 +205,26 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   /** Returns the result of a check without HAProxy's codes (management guide, 9.1). */
-  static String cause(String check) {
+  static Reason cause(String check) {
     Matcher result = RESULT.matcher(check);
     if (!result.matches()) {
-      return check;
+      return Reason.other(check);
     }
     String detail = result.group(3).toLowerCase(Locale.ROOT);
     return switch (result.group(1)) {
-      case "L4OK", "L6OK", "L7OK", "L7OKC" -> Unreached.ANSWERS + "again";
-      case "L4TOUT" -> detail.isEmpty() ? Connections.NO_ANSWER : detail;
-      case "L4CON", "SOCKERR" -> detail.isEmpty() ? "no connection" : detail;
-      case "L6TOUT", "L7TOUT" -> Unreached.ANSWERS + "too late";
-      case "L6RSP" -> Unreached.ANSWERS + "without valid TLS";
-      case "L7RSP" -> Unreached.ANSWERS + "in another protocol, or not as expected";
-      case "L7STS" -> Unreached.ANSWERS + "with the status " + result.group(2);
-      default -> check;
+      case "L4OK", "L6OK", "L7OK", "L7OKC" -> badResponse("again");
+      case "L4TOUT" -> Reason.other(detail.isEmpty() ? Connections.NO_ANSWER : detail);
+      case "L4CON", "SOCKERR" -> Reason.other(detail.isEmpty() ? "no connection" : detail);
+      case "L6TOUT", "L7TOUT" -> badResponse("too late");
+      case "L6RSP" -> badResponse("without valid TLS");
+      case "L7RSP" -> badResponse("in another protocol, or not as expected");
+      case "L7STS" -> badResponse("with the status " + result.group(2));
+      default -> Reason.other(check);
     };
+  }
+
+  private static Reason badResponse(String detail) {
+    return Reason.of(Code.BAD_RESPONSE, "", detail);
   }
 
   /**
@@ -270,7 +277,7 @@ public final class HaproxyUpdater implements LiveUpdate {
                   "HAProxy's own check of "
                       + path
                       + " fails"
-                      + (check.isEmpty() ? "" : ": " + cause(check)))
+                      + (check.isEmpty() ? "" : ": " + cause(check).text()))
               .fix(
                   "connect from this node, and check the network between them: curl -m 5 %s:%d"
                       .formatted(server.addr(), server.port())));

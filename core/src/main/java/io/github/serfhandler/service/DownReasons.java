@@ -9,11 +9,13 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 
 /**
  * Why services of other nodes are out of service: their answers to the Serf query {@link #QUERY}.
@@ -21,19 +23,12 @@ import java.util.TreeMap;
  *
  * @param byNode the reasons by the name of the node, and then by {@code PRODUCT/SERVICE:PORT}
  */
-public record DownReasons(Map<String, Map<String, String>> byNode) {
+public record DownReasons(Map<String, Map<String, Reason>> byNode) {
   /** The name of the query, which has no payload. */
   public static final String QUERY = "services_down";
 
   /** No answers. */
   public static final DownReasons NONE = new DownReasons(Map.of());
-
-  /**
-   * How the reasons begin of instances that somebody has taken out of service, or that return
-   * without help.
-   */
-  private static final List<String> PLANNED =
-      List.of("drained", "returns after", "works again", "set by hand");
 
   private static final int MAX_REASON = 200;
 
@@ -47,28 +42,27 @@ public record DownReasons(Map<String, Map<String, String>> byNode) {
    * Returns the reason of an instance: from the answer of its node, which only has those in the
    * tags, or else from its record. Empty if its node gave none.
    */
-  public Optional<String> of(String product, String service, Instance instance) {
-    Map<String, String> reasons = byNode.getOrDefault(instance.node(), Map.of());
+  public Optional<Reason> of(String product, String service, Instance instance) {
+    Map<String, Reason> reasons = byNode.getOrDefault(instance.node(), Map.of());
     return Optional.ofNullable(
             reasons.get(key(new ServiceRegistration(product, service, instance.port()))))
-        .or(() -> Optional.of(instance.source().reason()).filter(reason -> !reason.isEmpty()));
+        .or(
+            () ->
+                Optional.of(instance.source().reason())
+                    .filter(text -> !text.isEmpty())
+                    .map(LegacyReasons::readDown));
   }
 
-  /** Returns whether an instance is out of service because somebody wants it, or returns soon. */
-  public static boolean isPlanned(String reason) {
-    return PLANNED.stream().anyMatch(reason::startsWith);
-  }
-
-  /** Returns the reasons as an object for each node. */
-  public JsonObject json() {
+  /** Returns one attribute of the reasons, such as their text, as an object for each node. */
+  public JsonObject json(Function<Reason, String> attribute) {
     JsonObject.Builder json = JsonObject.builder();
-    byNode.forEach((node, reasons) -> json.put(node, json(reasons, MAX_REASON)));
+    byNode.forEach((node, reasons) -> json.put(node, json(reasons, attribute)));
     return json.build();
   }
 
-  private static JsonObject json(Map<String, String> reasons, int max) {
+  private static JsonObject json(Map<String, Reason> reasons, Function<Reason, String> attribute) {
     JsonObject.Builder json = JsonObject.builder();
-    reasons.forEach((service, reason) -> json.put(service, SafeText.shorten(reason, max)));
+    reasons.forEach((service, reason) -> json.put(service, attribute.apply(reason)));
     return json.build();
   }
 
@@ -82,10 +76,14 @@ public record DownReasons(Map<String, Map<String, String>> byNode) {
    *
    * @param reasons by {@link #key}
    */
-  public static byte[] answer(Map<String, String> reasons) {
+  public static byte[] answer(Map<String, Reason> reasons) {
     byte[] answer = new byte[0];
     for (int max = MAX_REASON; max > 0; max /= 2) {
-      answer = json(reasons, max).compact().getBytes(UTF_8);
+      int length = max;
+      answer =
+          json(reasons, reason -> SafeText.shorten(LegacyReasons.write(reason), length))
+              .compact()
+              .getBytes(UTF_8);
       if (answer.length <= MAX_ANSWER) {
         break;
       }
@@ -95,13 +93,13 @@ public record DownReasons(Map<String, Map<String, String>> byNode) {
 
   /** Reads the answers of nodes, by their names. */
   public static DownReasons parse(Map<String, Payload> answers) {
-    Map<String, Map<String, String>> reasons = new HashMap<>();
+    Map<String, Map<String, Reason>> reasons = new HashMap<>();
     answers.forEach((node, answer) -> reasons.put(node, parse(answer)));
     return new DownReasons(reasons);
   }
 
-  private static Map<String, String> parse(Payload answer) {
-    Map<String, String> reasons = new TreeMap<>();
+  private static Map<String, Reason> parse(Payload answer) {
+    Map<String, Reason> reasons = new TreeMap<>();
     try {
       JsonValue.parseMessage(answer.bytes())
           .asObject()
@@ -109,7 +107,7 @@ public record DownReasons(Map<String, Map<String, String>> byNode) {
           .forEach(
               (service, reason) -> {
                 String text = SafeText.replace(reason.asText(), ' ');
-                reasons.put(service, SafeText.shorten(text, MAX_REASON));
+                reasons.put(service, LegacyReasons.readDown(SafeText.shorten(text, MAX_REASON)));
               });
     } catch (JsonException e) {
       return Map.of(); // Another program answers there.

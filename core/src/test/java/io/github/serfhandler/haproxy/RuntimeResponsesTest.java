@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -125,6 +126,6 @@ class RuntimeResponsesTest {
           PROCERR/1, of a script    | PROCERR/1, of a script
           """)
   void saysTheResultOfACheckInWords(String check, String words) {
-    assertThat(HaproxyUpdater.cause(check)).isEqualTo(words);
+    assertThat(LegacyReasons.write(HaproxyUpdater.cause(check))).isEqualTo(words);
   }
 }

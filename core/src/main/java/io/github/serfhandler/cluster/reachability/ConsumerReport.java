@@ -1,10 +1,10 @@
 package io.github.serfhandler.cluster.reachability;
 
-import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
-import io.github.serfhandler.util.Connections;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -43,12 +43,9 @@ public record ConsumerReport(
     String service,
     int instances,
     int reached,
-    SortedMap<String, String> unreached,
+    SortedMap<String, Reason> unreached,
     boolean isGuess,
     boolean isInDoubt) {
-
-  /** In a reason, before the address of an instance that does not have that of its node. */
-  static final String AT = " at ";
 
   public ConsumerReport {
     unreached = Collections.unmodifiableSortedMap(new TreeMap<>(unreached));
@@ -102,8 +99,8 @@ public record ConsumerReport(
   }
 
   /** Returns the nodes that it does not reach, by the reason. */
-  Map<String, List<String>> byReason() {
-    Map<String, List<String>> nodes = new LinkedHashMap<>();
+  Map<Reason, List<String>> byReason() {
+    Map<Reason, List<String>> nodes = new LinkedHashMap<>();
     unreached.forEach(
         (name, reason) -> nodes.computeIfAbsent(reason, same -> new ArrayList<>()).add(name));
     return nodes;
@@ -111,7 +108,7 @@ public record ConsumerReport(
 
   private String reason() {
     return byReason().entrySet().stream()
-        .map(one -> Names.of(one.getValue()) + ": " + one.getKey())
+        .map(one -> Names.of(one.getValue()) + ": " + one.getKey().text())
         .collect(Collectors.joining("; "));
   }
 
@@ -123,12 +120,12 @@ public record ConsumerReport(
   }
 
   /** Returns what mends it if a service is not reached for these reasons. */
-  static String remedy(String service, Collection<String> reasons) {
-    if (reasons.stream().anyMatch(reason -> reason.startsWith(Unreached.ANSWERS))) {
+  static String remedy(String service, Collection<Reason> reasons) {
+    if (reasons.stream().anyMatch(reason -> reason.code() == Code.BAD_RESPONSE)) {
       return "see each step there: serf-handler why " + service;
-    } else if (reasons.stream().anyMatch(reason -> reason.contains(AT))) {
+    } else if (reasons.stream().anyMatch(reason -> !reason.address().isEmpty())) {
       return "announce an address that other machines reach, or open the way to this one";
-    } else if (reasons.stream().allMatch(Connections.REFUSED::equalsIgnoreCase)) {
+    } else if (reasons.stream().allMatch(reason -> reason.code() == Code.REFUSED)) {
       return "let it listen on all addresses, not on 127.0.0.1 alone, and open its port in the"
           + " firewall";
     }

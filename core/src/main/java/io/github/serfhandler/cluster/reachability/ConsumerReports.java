@@ -15,6 +15,8 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -134,11 +136,11 @@ public record ConsumerReports(
       values.add(JsonValue.of((long) use.reached()));
       values.add(JsonValue.of((use.isGuess() ? GUESS : "") + (use.isInDoubt() ? DOUBT : "")));
       JsonObject.Builder reasons = JsonObject.builder();
-      List<Map.Entry<String, List<String>>> first =
+      List<Map.Entry<Reason, List<String>>> first =
           use.byReason().entrySet().stream().limit(3).toList();
-      for (Map.Entry<String, List<String>> one : first) {
+      for (Map.Entry<Reason, List<String>> one : first) {
         reasons.put(
-            SafeText.shorten(one.getKey(), MAX_TEXT),
+            SafeText.shorten(LegacyReasons.write(one.getKey()), MAX_TEXT),
             JsonArray.ofTexts(fitting(one.getValue(), MAX_NAME_BYTES / first.size())));
       }
       values.add(reasons.build());
@@ -189,12 +191,17 @@ public record ConsumerReports(
       throw new IllegalArgumentException("not the use of a service");
     }
     String marks = isWell ? "" : values.get(4).asText();
-    SortedMap<String, String> unreached = new TreeMap<>();
+    SortedMap<String, Reason> unreached = new TreeMap<>();
     (isWell ? JsonObject.EMPTY : values.get(5).asObject())
         .members()
         .forEach(
             (reason, nodes) ->
-                nodes.asArray().forEach(name -> unreached.put(text(name.asText()), text(reason))));
+                nodes
+                    .asArray()
+                    .forEach(
+                        name ->
+                            unreached.put(
+                                text(name.asText()), LegacyReasons.readFailure(text(reason)))));
     return new ConsumerReport(
         node,
         text(values.get(1).asText()),

@@ -1,6 +1,8 @@
 package io.github.serfhandler.cluster.reachability;
 
 import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Names;
 import java.util.List;
@@ -15,16 +17,11 @@ import java.util.TreeMap;
  * if one is silent, or there is none, nothing is known.
  */
 public final class ConsumerVerdict {
-  /**
-   * How the answer of a user to a {@code DrainAckQuery} begins that does not reach the instance.
-   */
-  static final String UNREACHED = "it does not reach ";
-
   private ConsumerVerdict() {}
 
   /** Returns whether a node gives this reason as it does not reach an instance. */
-  public static boolean isUnreached(String reason) {
-    return reason.startsWith(UNREACHED) && !reason.endsWith(ReachabilityTracker.CONNECTING);
+  public static boolean isUnreached(Reason reason) {
+    return reason.code() == Code.UNREACHABLE && reason.cause().code() != Code.CONNECTING;
   }
 
   /**
@@ -34,21 +31,19 @@ public final class ConsumerVerdict {
    *     have failures that are too new for {@code uses}
    */
   public static String failure(
-      Instance instance, ConsumerReports uses, Map<String, String> reasons) {
+      Instance instance, ConsumerReports uses, Map<String, Reason> reasons) {
     String service = instance.source().product() + "/" + instance.source().service();
-    String place =
-        "%s at %s:%d".formatted(service, Addresses.text(instance.addr()), instance.port());
-    String start = UNREACHED + place + ": ";
-    SortedMap<String, String> failures = new TreeMap<>();
+    String address = Addresses.text(instance.addr()) + ":" + instance.port();
+    SortedMap<String, Reason> failures = new TreeMap<>();
     for (ConsumerReport use : uses.of(service)) {
-      String reason = reasons.getOrDefault(use.node(), "");
-      if (isUnreached(reason) && reason.startsWith(start)) {
-        failures.put(use.node(), reason.substring(start.length()));
-      } else if (reason.startsWith(UNREACHED + service + ": ")) { // The check of a load balancer.
-        failures.put(use.node(), reason.substring((UNREACHED + service + ": ").length()));
+      Reason reason = reasons.getOrDefault(use.node(), Reason.NONE);
+      boolean isAboutService = isUnreached(reason) && reason.subject().equals(service);
+      // The check of a load balancer names no address.
+      if (isAboutService && (reason.address().isEmpty() || reason.address().equals(address))) {
+        failures.put(use.node(), reason.cause());
       } else if (!use.isGuess()) {
-        String known = use.unreached().get(instance.node());
-        if (known == null || !isUnreached(reason) || reason.startsWith(UNREACHED + service + " ")) {
+        Reason known = use.unreached().get(instance.node());
+        if (known == null || !isUnreached(reason) || isAboutService) {
           return "";
         }
         failures.put(use.node(), known); // Its reason has room for one service.
@@ -57,15 +52,15 @@ public final class ConsumerVerdict {
     if (failures.isEmpty() || !uses.isComplete(service)) {
       return "";
     }
-    String first = failures.values().iterator().next();
-    return "%s %s not reach %s, and no other user does: %s; %s"
+    Reason first = failures.values().iterator().next();
+    return "%s %s not reach %s at %s, and no other user does: %s; %s"
         .formatted(
             Names.of(failures.keySet()),
             failures.size() == 1 ? "does" : "do",
-            place,
-            first,
+            service,
+            address,
+            first.text(),
             ConsumerReport.remedy(
-                service,
-                List.of(instance.source().addr() == null ? first : first + ConsumerReport.AT)));
+                service, List.of(instance.source().addr() == null ? first : first.at(address))));
   }
 }

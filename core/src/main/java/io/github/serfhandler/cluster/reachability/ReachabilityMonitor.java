@@ -10,6 +10,8 @@ import io.github.serfhandler.cluster.reachability.ServiceDependencies.Use;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.util.Connections;
@@ -223,17 +225,16 @@ public final class ReachabilityMonitor implements AutoCloseable {
     }
     worker.signal();
     if (!doubts.isEmpty()) {
-      return ConsumerVerdict.UNREACHED + doubts.get(0).reason();
+      return LegacyReasons.write(LegacyReasons.readDoubt(doubts.get(0).reason()));
     }
     return uses.stream() // What only a load balancer finds: the answers to its checks.
         .filter(use -> !use.isGuess() && use.unreached().containsKey(query.node()))
         .filter(use -> query.isAbout(use.service()))
         .map(
             use ->
-                ConsumerVerdict.UNREACHED
-                    + use.service()
-                    + ": "
-                    + use.unreached().get(query.node()))
+                Reason.unreachable(
+                    use.service(), "", use.unreached().getOrDefault(query.node(), Reason.NONE)))
+        .map(LegacyReasons::write)
         .findFirst()
         .orElse("");
   }

@@ -8,6 +8,9 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
 import io.github.serfhandler.cluster.reachability.ServiceDependencies.Use;
 import io.github.serfhandler.files.Unreached;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -42,9 +45,6 @@ final class ReachabilityTracker {
 
   /** After so long, a load balancer has said it if it does not reach an instance either. */
   static final Duration BALANCER = Duration.ofSeconds(25);
-
-  /** In a doubt, in place of a failure, while the first connection is on its way. */
-  static final String CONNECTING = "connecting";
 
   private static final long SECOND = 1_000_000_000L;
   private static final long MAX_PAUSE_NANOS = 10 * SECOND;
@@ -258,7 +258,7 @@ final class ReachabilityTracker {
     List<ConsumerReport> uses = new ArrayList<>();
     targets.forEach(
         (service, all) -> {
-          SortedMap<String, String> unreached = new TreeMap<>();
+          SortedMap<String, Reason> unreached = new TreeMap<>();
           int reached = 0;
           for (Target target : all) {
             String failure = failure(target);
@@ -266,9 +266,9 @@ final class ReachabilityTracker {
               reached++;
             } else {
               InetAddress own = target.instance().source().addr();
+              Reason reason = LegacyReasons.readFailure(failure);
               unreached.put(
-                  target.instance().node(),
-                  own == null ? failure : failure + ConsumerReport.AT + Addresses.text(own));
+                  target.instance().node(), own == null ? reason : reason.at(Addresses.text(own)));
             }
           }
           uses.add(
@@ -323,10 +323,6 @@ final class ReachabilityTracker {
           continue;
         }
         Sight sight = sight(target);
-        Instance instance = target.instance();
-        String place =
-            "%s at %s:%d: "
-                .formatted(target.service(), Addresses.text(instance.addr()), instance.port());
         boolean isOld = sight.triedAt == null || now - sight.triedAt > maxAge;
         if (isOld) {
           sight.due = now;
@@ -335,12 +331,19 @@ final class ReachabilityTracker {
         boolean isFailure = !failure(target).isEmpty();
         if (sight.failing() >= 0 && (isFailure || isInDoubt(target, now))) {
           long seconds = (now - sight.failingSince) / SECOND;
-          doubts.add(new Doubt(instance.node(), place + sight.failure, seconds, isFailure));
+          doubts.add(doubt(target, Reason.other(sight.failure), seconds, isFailure));
         } else if (isOld && sight.failing() < 0) {
-          doubts.add(new Doubt(instance.node(), place + CONNECTING, 0, false));
+          doubts.add(doubt(target, Reason.of(Code.CONNECTING), 0, false));
         }
       }
     }
     return doubts;
+  }
+
+  private static Doubt doubt(Target target, Reason cause, long seconds, boolean isFailure) {
+    Instance instance = target.instance();
+    String address = Addresses.text(instance.addr()) + ":" + instance.port();
+    Reason reason = Reason.unreachable(target.service(), address, cause);
+    return new Doubt(instance.node(), LegacyReasons.writeDoubt(reason), seconds, isFailure);
   }
 }

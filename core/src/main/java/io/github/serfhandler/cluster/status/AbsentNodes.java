@@ -7,6 +7,8 @@ import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.Reason.Code;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -115,6 +117,7 @@ public final class AbsentNodes {
   private static boolean isDrained(Node node) {
     return !node.services().isEmpty()
         && node.services().stream()
-            .allMatch(one -> one.down() && one.reason().startsWith("drained"));
+            .allMatch(
+                one -> one.down() && LegacyReasons.readDown(one.reason()).code() == Code.DRAINED);
   }
 }

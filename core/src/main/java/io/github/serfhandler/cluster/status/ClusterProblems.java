@@ -10,11 +10,14 @@ import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.Names;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +44,7 @@ public final class ClusterProblems {
   static final String FAILED = "node failed";
 
   private static final int MAX_NAMES = 3;
+  private static final String UNDRAIN = "bring it back there: serf-handler undrain";
 
   /**
    * What is known beside the members. Immutable.
@@ -65,7 +69,7 @@ public final class ClusterProblems {
     final Set<String> failed = new TreeSet<>();
 
     /** The alive nodes where it is out of service, with the reason; empty if it is not known. */
-    final Map<String, String> reasons = new TreeMap<>();
+    final Map<String, Reason> reasons = new TreeMap<>();
 
     /** Those of them where it should be in service. */
     final Set<String> broken = new TreeSet<>();
@@ -75,7 +79,7 @@ public final class ClusterProblems {
 
     /** Returns whether somebody has drained all instances on alive nodes. */
     boolean isDrained() {
-      return reasons.values().stream().allMatch(reason -> reason.startsWith("drained"));
+      return reasons.values().stream().allMatch(reason -> reason.code() == Code.DRAINED);
     }
 
     /** Returns whether all instances are drained, which changes nothing. */
@@ -84,11 +88,11 @@ public final class ClusterProblems {
     }
 
     void add(ServiceRegistration service, Node node, DownReasons all) {
-      String reason =
-          all.of(service.product(), service.service(), node.instance(service)).orElse("");
+      Reason reason =
+          all.of(service.product(), service.service(), node.instance(service)).orElse(Reason.NONE);
       reasons.put(node.name(), reason);
       // Where nobody answers, nobody checks: somebody has set the tag.
-      if (!reason.isEmpty() && !DownReasons.isPlanned(reason) && !service.isStandby()) {
+      if (!reason.equals(Reason.NONE) && !reason.isPlanned() && !service.isStandby()) {
         broken.add(node.name());
       }
     }
@@ -96,9 +100,12 @@ public final class ClusterProblems {
     String reason(Collection<String> nodes) {
       String known =
           nodes.stream()
-              .filter(node -> !reasons.getOrDefault(node, "").isEmpty())
+              .filter(node -> !reasons.getOrDefault(node, Reason.NONE).equals(Reason.NONE))
               .limit(MAX_NAMES)
-              .map(node -> (nodes.size() == 1 ? "" : node + ": ") + reasons.get(node))
+              .map(
+                  node ->
+                      (nodes.size() == 1 ? "" : node + ": ")
+                          + reasons.getOrDefault(node, Reason.NONE).text())
               .collect(Collectors.joining("; "));
       return known.isEmpty() ? "a check fails, or it is drained" : known;
     }
@@ -109,6 +116,9 @@ public final class ClusterProblems {
   private final long now;
   private final List<Problem> problems = new ArrayList<>();
   private final Set<String> failed = new TreeSet<>();
+
+  /** The services whose problem is solved by ending a drain. */
+  private final Set<String> undrainable = new HashSet<>();
 
   /** The number of other alive nodes. */
   private int alive;
@@ -218,6 +228,9 @@ public final class ClusterProblems {
                 lost.computeIfAbsent(service.failed, nodes -> new ArrayList<>()).add(name);
               } else if (service.inService == 0) {
                 (service.isInUse() ? drained : out).add(out(name, service, count));
+                if (service.isDrained()) {
+                  undrainable.add(name);
+                }
               } else if (!service.broken.isEmpty()) {
                 broken.add(
                     Problem.warning(Kind.SERVICE, name + " is out of service")
@@ -263,8 +276,8 @@ public final class ClusterProblems {
   private void addShort(List<Problem> found, Function<List<String>, Problem> summary) {
     Map<List<Object>, List<Problem>> alike = new LinkedHashMap<>();
     for (Problem one : found) {
-      String remedy = one.remedy().replace(" " + one.about(), "");
-      alike.computeIfAbsent(List.of(one.nodes(), remedy), key -> new ArrayList<>()).add(one);
+      boolean isDrained = undrainable.contains(one.about());
+      alike.computeIfAbsent(List.of(one.nodes(), isDrained), key -> new ArrayList<>()).add(one);
     }
     for (List<Problem> some : alike.values()) {
       if (some.size() <= MAX_NAMES) {
@@ -272,12 +285,12 @@ public final class ClusterProblems {
         continue;
       }
       Problem first = some.get(0);
-      boolean isDrained = first.remedy().contains(" undrain "); // Without a name it means all.
+      boolean isDrained = undrainable.contains(first.about()); // Without a name it means all.
       problems.add(
           summary
               .apply(some.stream().map(Problem::about).toList())
               .because(first.about() + ": " + first.reason())
-              .fix(isDrained ? first.remedy().replace(" " + first.about(), "") : first.remedy())
+              .fix(isDrained ? UNDRAIN : first.remedy())
               .naming(first.about())
               .on(first.nodes()));
     }
@@ -323,10 +336,7 @@ public final class ClusterProblems {
     return problem
         .because(
             service.failed.isEmpty() ? reason : Names.of(service.failed) + " failed; " + reason)
-        .fix(
-            service.isDrained()
-                ? "bring it back there: serf-handler undrain " + name
-                : "see each step: serf-handler why " + name)
+        .fix(service.isDrained() ? UNDRAIN + " " + name : "see each step: serf-handler why " + name)
         .naming(name)
         .on(nodes);
   }

@@ -7,9 +7,10 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.Names;
-import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,16 +19,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
-/**
- * Finds the services that somebody has drained more than a day ago, by the reasons that their nodes
- * give: {@code drained since 2026-11-25T08:30:00Z: by alice}. Stateless.
- */
+/** Finds the services that were drained more than a day ago. Stateless. */
 final class ForgottenDrains {
-  private static final Pattern DRAINED = Pattern.compile("drained since (\\S+Z)(?::.*)?");
-
   private ForgottenDrains() {}
 
   /**
@@ -47,7 +41,7 @@ final class ForgottenDrains {
             .ifPresent(
                 reason ->
                     byReason
-                        .computeIfAbsent(reason, same -> new TreeSet<>())
+                        .computeIfAbsent(reason.text(), same -> new TreeSet<>())
                         .add(one.product() + "/" + one.service()));
       }
       byReason.forEach(
@@ -68,14 +62,10 @@ final class ForgottenDrains {
     return notes;
   }
 
-  private static boolean isOld(String reason, long now) {
-    Matcher drained = DRAINED.matcher(reason);
-    try {
-      return drained.matches()
-          && Instant.parse(drained.group(1))
-              .isBefore(Instant.ofEpochMilli(now).minus(Duration.ofDays(1)));
-    } catch (DateTimeException e) {
-      return false; // Any member can give any reason.
-    }
+  private static boolean isOld(Reason reason, long now) {
+    Instant since = reason.since();
+    return reason.code() == Code.DRAINED
+        && since != null
+        && since.isBefore(Instant.ofEpochMilli(now).minus(Duration.ofDays(1)));
   }
 }

@@ -8,6 +8,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
+import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.WorkerThread;
@@ -53,7 +54,7 @@ public final class ReasonQueries implements AutoCloseable {
     long pause;
 
     /** Its last answer; null before the first. */
-    @Nullable Map<String, String> reasons;
+    @Nullable Map<String, Reason> reasons;
 
     Asked(String down) {
       this.down = down;
@@ -67,12 +68,12 @@ public final class ReasonQueries implements AutoCloseable {
       boolean mayChange =
           reasons == null
               || reasons.isEmpty()
-              || reasons.values().stream().anyMatch(DownReasons::isPlanned);
+              || reasons.values().stream().anyMatch(Reason::isPlanned);
       return askedAt == null || (mayChange && now - askedAt >= pause);
     }
 
     /** Takes the result of a question; null for no answer. */
-    void answered(@Nullable Map<String, String> answer, long now) {
+    void answered(@Nullable Map<String, Reason> answer, long now) {
       isWaiting = false;
       pause = askedAt == null ? FIRST_PAUSE_NANOS : Math.min(2 * pause, MAX_PAUSE_NANOS);
       askedAt = now;
@@ -125,7 +126,7 @@ public final class ReasonQueries implements AutoCloseable {
   public synchronized DownReasons reasons(Catalog latest) {
     catalog = latest;
     asked.entrySet().removeIf(node -> !node.getValue().down.equals(down(latest, node.getKey())));
-    Map<String, Map<String, String>> reasons = new HashMap<>();
+    Map<String, Map<String, Reason>> reasons = new HashMap<>();
     asked.forEach(
         (name, node) -> {
           if (node.reasons != null) {

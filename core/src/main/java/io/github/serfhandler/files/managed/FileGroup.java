@@ -304,6 +304,7 @@ final class FileGroup {
         command == null ? "" : command.lastResult(),
         problem,
         cause,
+        command == null ? "" : command.failure(),
         unreached,
         /* isHanging= */ false,
         new GroupStatus.Counters(

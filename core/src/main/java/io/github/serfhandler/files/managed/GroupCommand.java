@@ -7,6 +7,9 @@ import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.util.RetrySchedule;
 import io.github.serfhandler.util.Sha256;
 import io.github.serfhandler.util.WorkerThread;
@@ -86,6 +89,9 @@ final class GroupCommand {
   private final ReloadMarkers markers;
   private final RetrySchedule schedule;
   private final LastFailure problem;
+
+  /** Why the last run failed, without the command's name; empty unless that is the problem. */
+  private volatile String failure = "";
 
   /** Whether rules have reported changes since the last step. */
   private volatile boolean reported;
@@ -344,6 +350,7 @@ final class GroupCommand {
     if (succeeded) {
       runs++;
       problem.solve();
+      failure = "";
       double seconds = result.took().toMillis() / 1000.0;
       String what = specs.isEmpty() ? "ran " + this : "reloaded " + names();
       String text = String.format(Locale.ROOT, "%s: %s (%.1f s)", what, program, seconds);
@@ -374,15 +381,17 @@ final class GroupCommand {
     }
     if (!result.succeeded()) {
       boolean hides = !showsOutput() && !result.output().isEmpty();
+      failure = result.reason(command);
       problem.report(
           Level.WARNING,
-          this + " failed: " + result.reason(command),
+          this + " failed: " + failure,
           hides ? List.of(ProgramResult.HIDDEN) : result.output());
     }
     return result;
   }
 
   private void reportLate() {
+    failure = "";
     problem.reportLate(
         "%s takes longer than its timeout of %s s; it may go on for %d min. Raise the timeout if that is normal"
             .formatted(this, program.timeout().toMillis() / 1000.0, GRACE.toMinutes()));
@@ -469,7 +478,7 @@ final class GroupCommand {
       Long start = slot;
       long seconds = start == null ? 0 : (start - now()) / 1_000_000_000;
       String turn = seconds > 0 ? ", whose turn on this node is in " + seconds + " s" : "";
-      reason = "waiting for " + this + turn;
+      reason = LegacyReasons.write(Reason.of(Code.WAITING, "", this + turn));
     }
     return last.progress.and(Progress.underWay(reason));
   }
@@ -485,6 +494,10 @@ final class GroupCommand {
    */
   String cause() {
     return followUp == null ? problem.reason() : problem.text();
+  }
+
+  String failure() {
+    return failure;
   }
 
   /** Returns how the last run ended; empty before the first. */

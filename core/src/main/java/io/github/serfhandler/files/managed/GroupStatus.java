@@ -20,6 +20,7 @@ import java.util.Locale;
  * @param lastReload how the last reload ended; empty before the first
  * @param problem why the reload or the update of a running program fails; otherwise empty
  * @param cause the same in one line
+ * @param failure why the command failed, without its name; empty unless its last run failed
  * @param unreached what the programs that read the files do not reach
  * @param isHanging whether the disk or network share of a file does not answer
  */
@@ -30,6 +31,7 @@ public record GroupStatus(
     String lastReload,
     String problem,
     String cause,
+    String failure,
     List<Unreached> unreached,
     boolean isHanging,
     Counters counters) {
@@ -141,6 +143,7 @@ public record GroupStatus(
         lastReload,
         problem,
         cause,
+        failure,
         unreached,
         /* isHanging= */ true,
         counters);
@@ -168,7 +171,7 @@ public record GroupStatus(
       found.add(
           files.isEmpty()
               ? Problem.critical(Kind.HANDLER, name + " fails")
-                  .because(cause.replace(name + " failed: ", ""))
+                  .because(failure.isEmpty() ? cause : failure)
               : Problem.critical(Kind.FILE, "the program that reads " + name + " is out of date")
                   .because(cause)
                   .fix("see the log of that program; the reload is tried again"));

@@ -13,6 +13,8 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.network.api.Datacenter.NodeEntry;
 import io.github.serfhandler.network.api.Datacenter.ServiceEntry;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.http.HttpException;
 import io.github.serfhandler.util.http.ServerResponse;
@@ -197,14 +199,15 @@ final class CatalogData {
               instance.node(),
               new NodeEntry(instance.node(), instance.addr(), true, ALIVE, Map.of()));
       boolean passes = passing.contains(instance);
-      String note = instance.source().reason();
+      String note = LegacyReasons.readDown(instance.source().reason()).text();
       if (passes) {
         note = instance.source().down() ? ALL_DOWN : note.isEmpty() ? node.note() : note;
       } else if (!down.contains(instance)) {
         note = "failed";
       } else if (note.isEmpty()) {
-        note = reasons.of(product, service, instance).orElse(DOWN);
-        if (note.equals(DOWN)) {
+        Optional<Reason> reason = reasons.of(product, service, instance);
+        note = reason.map(Reason::text).orElse(DOWN);
+        if (reason.isEmpty()) {
           withoutReason.add(instance.node());
         }
       }

@@ -14,6 +14,7 @@ import io.github.serfhandler.network.ui.Overview.Section;
 import io.github.serfhandler.network.ui.Timeline.Kind;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.WorkerThread;
 import io.github.serfhandler.util.http.ServerResponse;
@@ -199,7 +200,9 @@ final class PageState implements AutoCloseable {
     sections.putAll(local.look(timeline, now));
     if (snapshot != null) {
       DownReasons why = fleet.reasons().reasons(snapshot.catalog());
-      sections.put("reasons", new Section(why, out -> why.json().writeTo(out)));
+      sections.put("reasons", new Section(why, out -> why.json(Reason::text).writeTo(out)));
+      sections.put(
+          "reasonCodes", new Section(why, out -> why.json(one -> one.code().name()).writeTo(out)));
     }
     sections.put("changes", Section.of(timeline.json()));
     if (now - keptAt >= KEEP_MILLIS) {

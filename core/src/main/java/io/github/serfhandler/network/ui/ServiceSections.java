@@ -27,7 +27,8 @@ final class ServiceSections {
 
   private static JsonValue json(ConsumerReport use) {
     List<JsonArray> unreached = new ArrayList<>();
-    use.unreached().forEach((node, why) -> unreached.add(JsonArray.ofTexts(List.of(node, why))));
+    use.unreached()
+        .forEach((node, why) -> unreached.add(JsonArray.ofTexts(List.of(node, why.text()))));
     return JsonObject.builder()
         .put("node", use.node())
         .put("program", use.program())

@@ -8,6 +8,8 @@ import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.check.CheckProfiles;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckState;
@@ -526,7 +528,8 @@ public final class Announcer {
     if (isInRotation != entry.checks().stream().anyMatch(Listing.Check::isCritical)) {
       return entry;
     }
-    String reason = SafeText.shorten(StateReport.downReason(state), Listing.MAX_NOTE);
+    String reason =
+        SafeText.shorten(LegacyReasons.write(StateReport.downReason(state)), Listing.MAX_NOTE);
     List<Listing.Check> checks = new ArrayList<>(entry.checks());
     checks.replaceAll(
         check ->
@@ -548,7 +551,7 @@ public final class Announcer {
     return new RecordedService(
         state,
         true,
-        state.isDown() ? report.downReason(service) : "",
+        state.isDown() ? LegacyReasons.write(report.downReason(service)) : "",
         0,
         InstanceMetadata.NONE.with(listing));
   }
@@ -594,7 +597,8 @@ public final class Announcer {
       boolean isInTags,
       InstanceMetadata metadata) {
     boolean warns = !isDown && known.status() == HealthStatus.WARNING;
-    String reason = isDown ? StateReport.downReason(known) : warns ? known.reason() : "";
+    Reason reason =
+        isDown ? StateReport.downReason(known) : warns ? known.maskedReason() : Reason.NONE;
     return new RecordedService(
         warns
             ? State.WARNS
@@ -602,8 +606,8 @@ public final class Announcer {
                 ? State.WORKS
                 : isStarting ? State.STARTING : known.drained() ? State.DRAINED : State.FAILS,
         isInTags,
-        SafeText.shorten(reason, RecordedService.MAX_REASON),
-        reason.isEmpty() ? 0 : known.since().getEpochSecond(),
+        SafeText.shorten(LegacyReasons.write(reason), RecordedService.MAX_REASON),
+        reason.equals(Reason.NONE) ? 0 : known.since().getEpochSecond(),
         metadata);
   }
 

@@ -1,6 +1,9 @@
 package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.definition.Owner;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -40,9 +43,13 @@ public record DrainedServices(Map<String, Drain> drains) {
       return new Drain(since, next.reason, isNext ? next.owner : owner);
     }
 
-    @Override
-    public String toString() {
-      return "drained since " + since + (reason.isEmpty() ? "" : ": " + reason);
+    Reason asReason() {
+      return Reason.since(Code.DRAINED, since, reason);
+    }
+
+    /** Returns the reason in the form that other nodes receive. */
+    String encoded() {
+      return LegacyReasons.write(asReason());
     }
   }
 

@@ -263,8 +263,7 @@ public final class Drainer {
       }
       return drains // Also that of all applications, as in earlier versions.
           .of(found)
-          .map(
-              drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.toString()));
+          .map(drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.encoded()));
     }
   }
 

@@ -183,7 +183,7 @@ final class Drains {
             registrations.products(),
             (entry, drain) -> !entry.equals(LocalServices.ALL) && !drain.equals(ofApplications))
         .or(() -> ofId(service))
-        .map(drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.toString()));
+        .map(drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.encoded()));
   }
 
   /** Returns the check that stands for a drain of the node. */
@@ -192,7 +192,7 @@ final class Drains {
     return Optional.ofNullable(
             all.getOrDefault(
                 LocalServices.ALL, withApplications ? all.get(LocalServices.APPLICATIONS) : null))
-        .map(drain -> Listing.Check.ofNodeMaintenance(drain.reason(), drain.toString()));
+        .map(drain -> Listing.Check.ofNodeMaintenance(drain.reason(), drain.encoded()));
   }
 
   /** Returns the IDs of the services that are out of use by hand. */

@@ -1,5 +1,7 @@
 package io.github.serfhandler.service.registry;
 
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.check.CheckSecrets;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
@@ -18,7 +20,7 @@ import java.time.Instant;
 public record ServiceState(
     LocalService service,
     HealthStatus status,
-    String unmaskedReason,
+    Reason unmaskedReason,
     Instant since,
     boolean drained) {
   /**
@@ -26,7 +28,13 @@ public record ServiceState(
    * drain is not masked, because it was written for them.
    */
   public String reason() {
-    return drained ? unmaskedReason : CheckSecrets.withoutValues(unmaskedReason);
+    return maskedReason().text();
+  }
+
+  Reason maskedReason() {
+    return unmaskedReason.code() == Code.OTHER
+        ? Reason.other(CheckSecrets.withoutValues(unmaskedReason.verbatim()))
+        : unmaskedReason;
   }
 
   /** Omits the reason, which may contain secrets. */

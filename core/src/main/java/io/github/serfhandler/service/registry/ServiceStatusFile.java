@@ -64,7 +64,7 @@ final class ServiceStatusFile {
               .put("status", state.status().word())
               .put("drained", state.drained())
               .put("since", time(state.since()))
-              .put("reason", unmasked ? state.unmaskedReason() : state.reason())
+              .put("reason", unmasked ? state.unmaskedReason().text() : state.reason())
               .put(
                   "checks",
                   JsonArray.of(

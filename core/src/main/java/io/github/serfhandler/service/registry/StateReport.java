@@ -1,6 +1,10 @@
 package io.github.serfhandler.service.registry;
 
+import static java.time.temporal.ChronoUnit.SECONDS;
+
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -40,9 +44,6 @@ record StateReport(
     AnnouncedTags tags,
     Set<String> missing,
     long now) {
-  private static final String RETURNS = "works again, announced within seconds";
-  private static final String BY_HAND = "set by hand in the tag down";
-
   /** There is no space in an answer for all of a node whose tags are full. */
   private static final int MAX_UNANNOUNCED = 5;
 
@@ -87,15 +88,16 @@ record StateReport(
     Optional<Drain> drain = drains.of(registered);
     if (drain.isPresent()) {
       return new ServiceState(
-          service, status, drain.get().toString(), drain.get().since(), /* drained= */ true);
+          service, status, drain.get().asReason(), drain.get().since(), /* drained= */ true);
     }
     Optional<CheckState> failure = nodeFailure(registered.owner());
     if (failure.isPresent()) {
       return new ServiceState(
           service,
           HealthStatus.CRITICAL,
-          "the check %s of the node fails: ".formatted(failure.get().check())
-              + failure.get().unmaskedOutput(),
+          Reason.other(
+              "the check %s of the node fails: ".formatted(failure.get().check())
+                  + failure.get().unmaskedOutput()),
           failure.get().since(),
           /* drained= */ false);
     }
@@ -117,10 +119,9 @@ record StateReport(
     } else if (status != HealthStatus.CRITICAL && missing.contains(service.toString())) {
       reason = "not announced: no space is left in the tags of this node";
     }
-    if (checks.isAwaited() && status != HealthStatus.CRITICAL) {
-      reason = "returns after the next successful check, as it was drained";
-    }
-    return new ServiceState(service, status, reason, since, /* drained= */ false);
+    boolean isAwaited = checks.isAwaited() && status != HealthStatus.CRITICAL;
+    Reason why = isAwaited ? Reason.of(Code.AWAITING_CHECK) : Reason.other(reason);
+    return new ServiceState(service, status, why, since, /* drained= */ false);
   }
 
   /**
@@ -140,8 +141,8 @@ record StateReport(
    * Returns the reason of each service that the tags announce as down, and of some that other nodes
    * do not know at all. The record has those of the rest.
    */
-  Map<String, String> downReasons() {
-    Map<String, String> reasons = new TreeMap<>();
+  Map<String, Reason> downReasons() {
+    Map<String, Reason> reasons = new TreeMap<>();
     Set<String> known = new HashSet<>();
     tags.withUntagged().forEach(service -> known.addAll(ManagedTags.entries(service)));
     for (ServiceRegistration service : tags.services()) {
@@ -154,34 +155,34 @@ record StateReport(
         .limit(MAX_UNANNOUNCED)
         .forEach(
             one -> {
-              String reason = state(one).reason();
+              Reason reason = state(one).maskedReason();
               reasons.putIfAbsent(
                   DownReasons.key(one.inCatalog()),
-                  reason.isEmpty() ? "not announced: its checks have no result yet" : reason);
+                  reason.equals(Reason.NONE)
+                      ? Reason.other("not announced: its checks have no result yet")
+                      : reason);
             });
     return reasons;
   }
 
-  String downReason(ServiceRegistration service) {
+  Reason downReason(ServiceRegistration service) {
     Optional<Drain> drain = drains.of(service);
     if (drain.isPresent()) {
-      return drain.get().toString();
+      return drain.get().asReason();
     }
     ServiceState state = registered(service);
     if (state == null) {
-      return DrainedServices.isAmong(tags.own().down(), service, registrations.products())
-          ? RETURNS
-          : BY_HAND;
+      boolean isOwn = DrainedServices.isAmong(tags.own().down(), service, registrations.products());
+      return Reason.of(isOwn ? Code.RETURNING : Code.SET_BY_HAND);
     }
     return downReason(state);
   }
 
-  static String downReason(ServiceState state) {
+  static Reason downReason(ServiceState state) {
     if (state.status() == HealthStatus.CRITICAL && !state.drained()) {
-      return "check failed at %s: %s"
-          .formatted(ServiceStatusFile.time(state.since()), state.reason());
+      return Reason.since(Code.CHECK_FAILED, state.since().truncatedTo(SECONDS), state.reason());
     }
-    return state.reason().isEmpty() ? RETURNS : state.reason();
+    return state.reason().isEmpty() ? Reason.of(Code.RETURNING) : state.maskedReason();
   }
 
   /** Returns the registered service that an entry of the tags describes; null if there is none. */
@@ -197,7 +198,7 @@ record StateReport(
   /** Returns the services that others have taken out of service in the tag {@code down}. */
   List<String> downByHand() {
     return tags.services().stream()
-        .filter(service -> service.down() && downReason(service).equals(BY_HAND))
+        .filter(service -> service.down() && downReason(service).code() == Code.SET_BY_HAND)
         .map(ServiceRegistration::toString)
         .toList();
   }
@@ -209,7 +210,9 @@ record StateReport(
     Map<String, String> found = new LinkedHashMap<>();
     for (ServiceRegistration service : tags.services()) {
       if (ManagedTags.entries(service).stream().noneMatch(known::contains)) {
-        drains.of(service).ifPresent(drain -> found.put(service.toString(), drain.toString()));
+        drains
+            .of(service)
+            .ifPresent(drain -> found.put(service.toString(), drain.asReason().text()));
       }
     }
     return found;

@@ -7,8 +7,8 @@ const LEVELS = ['critical', 'warning', 'note', '']
 
 const UNSAFE = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu
 
-/** How the reasons of services begin that somebody took out of use, or that return by themselves. */
-const PLANNED = /^(drained|set by hand|returns after|works again)/
+/** The reason codes of services that are out of rotation on purpose, or that return without help. */
+const PLANNED = ['DRAINED', 'SET_BY_HAND', 'AWAITING_CHECK', 'RETURNING']
 
 /** The own address of an instance, as in shop/db:10.0.0.3:5432 or shop/db:[::1]:5432. */
 export const OWN_ADDRESS = /:(\[.+\]|\d+\.[\d.]+)/
@@ -47,7 +47,7 @@ export function grouped(items, keys) {
  *
  * A node's `state` is that of Serf, or 'missing', or 'replaced' if it has failed and another name has its address now.
  */
-export function derive(rows, { problems, reasons, kept, uses }) {
+export function derive(rows, { problems, reasons, reasonCodes, kept, uses }) {
   // A failure is a problem only after some seconds. Until then, nothing looks worse than the list says.
   const limit = levelOf(problems.filter(({ severity }) => isProblem(severity)))
   const listed = level => (rank(level) < rank(limit) ? limit : level)
@@ -66,7 +66,7 @@ export function derive(rows, { problems, reasons, kept, uses }) {
     const stay = (keptOn.get(row.key) ?? []).map(([, text]) => text)
     node.isAway = ['failed', 'missing'].includes(node.state)
     node.isGone = node.state !== 'alive' && !node.isAway
-    node.instances = [...new Set([...row.services, ...stay])].map(text => instance(node, text, stay.includes(text), reasons))
+    node.instances = [...new Set([...row.services, ...stay])].map(text => instance(node, text, stay.includes(text), reasons, reasonCodes))
     return node
   })
   const counted = nodes.flatMap(node => node.instances).filter(one => one.isInUse || !one.node.isGone)
@@ -80,14 +80,15 @@ export function derive(rows, { problems, reasons, kept, uses }) {
 }
 
 /** An instance as its own node tells it: `word` says in short why it is out of service, `why` in full. */
-function instance(node, text, isKept, reasons) {
+function instance(node, text, isKept, reasons, codes) {
   const isAlive = node.state === 'alive'
   const isDown = isAlive && node.down.includes(text)
-  const why = isDown ? (reasons[node.key]?.[text.replace(OWN_ADDRESS, '')] ?? '') : '' // These names have no address.
-  const isDrained = why.startsWith('drained')
+  const lookUp = byNode => (isDown ? (byNode[node.key]?.[text.replace(OWN_ADDRESS, '')] ?? '') : '') // These names have no address.
+  const [why, code] = [reasons, codes].map(lookUp)
+  const isDrained = code === 'DRAINED'
   const works = isAlive && !isDown && node.services.includes(text)
   const word = works ? '' : !isAlive ? `node ${node.state}` : isDrained ? 'drained' : isDown ? 'out of service' : 'not announced'
-  const isBroken = node.isAway || (why !== '' && !PLANNED.test(why))
+  const isBroken = node.isAway || (why !== '' && !PLANNED.includes(code))
   return { node, text, service: text.split(':', 1)[0], works, isInUse: works || isKept, isDrained, isBroken, word, why, level: '', unreached: [] }
 }
 

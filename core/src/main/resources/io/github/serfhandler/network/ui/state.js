@@ -21,6 +21,7 @@ export const state = {
   stores: [], // Followed by this node.
   rollouts: [], // Versions that go from node to node: { about, version, having, nodes, from, isReturn }
   reasons: {}, // Why services are down, by the name of the node.
+  reasonCodes: {}, // The codes of these reasons, with the same keys.
   agentLost: 0, // Since when the local Serf agent does not answer.
   process: {},
   lost: null, // { since, reason } while serf-handler does not answer

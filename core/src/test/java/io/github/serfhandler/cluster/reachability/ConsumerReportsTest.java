@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,8 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ConsumerReportsTest {
   private static ConsumerReport use(String node, String... unreached) {
-    SortedMap<String, String> reasons = new TreeMap<>();
-    Stream.of(unreached).forEach(name -> reasons.put(name, "connection refused"));
+    SortedMap<String, Reason> reasons = new TreeMap<>();
+    Stream.of(unreached).forEach(name -> reasons.put(name, Reason.of(Code.REFUSED)));
     return certain(node, node.startsWith("lb") ? "HAProxy" : "", "shop/web", 3, reasons);
   }
 
@@ -76,7 +78,7 @@ class ConsumerReportsTest {
 
   @Test
   void onlyNotesWhatANodeMayNotBeMeantToReach() {
-    SortedMap<String, String> all = new TreeMap<>(Map.of("db1", "no answer"));
+    SortedMap<String, Reason> all = new TreeMap<>(Map.of("db1", Reason.other("no answer")));
     assertThat(judged(new ConsumerReport("admin1", "", "shop/db", 1, 0, all, true, false)))
         .containsExactly("note admin1");
   }
@@ -99,9 +101,9 @@ class ConsumerReportsTest {
     for (int i = 0; i < 500; i++) {
       many.add(certain("lb1", "HAProxy", "shop/s" + i, 3, new TreeMap<>()));
     }
-    SortedMap<String, String> reasons = new TreeMap<>();
+    SortedMap<String, Reason> reasons = new TreeMap<>();
     for (int i = 0; i < 900; i++) {
-      reasons.put("web" + i, "no answer");
+      reasons.put("web" + i, Reason.other("no answer"));
     }
     many.add(certain("lb1", "HAProxy", "shop/web", 1000, reasons));
     ConsumerReports sent = sent("{\"first\": [\"shop/s499\"]}", many);
@@ -175,7 +177,7 @@ class ConsumerReportsTest {
       String program,
       String service,
       int instances,
-      SortedMap<String, String> unreached) {
+      SortedMap<String, Reason> unreached) {
     return new ConsumerReport(
         node, program, service, instances, instances - unreached.size(), unreached, false, false);
   }

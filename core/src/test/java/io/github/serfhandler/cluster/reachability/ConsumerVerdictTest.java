@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.client.Member;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
@@ -14,7 +16,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class ConsumerVerdictTest {
-  private static final String CLOSED = "it does not reach shop/web at 127.0.0.1:80: no answer";
+  private static final Reason SILENT = Reason.other("no answer");
+  private static final Reason CLOSED = Reason.unreachable("shop/web", "127.0.0.1:80", SILENT);
   private static final Instance WEB =
       ReachabilityTrackerTest.snapshot(
               new Member(
@@ -24,9 +27,9 @@ class ConsumerVerdictTest {
           .get(0);
 
   private final Map<String, List<ConsumerReport>> uses = new HashMap<>();
-  private final Map<String, String> reasons = new HashMap<>();
+  private final Map<String, Reason> reasons = new HashMap<>();
 
-  private void user(String node, String reason, boolean isGuess, Map<String, String> unreached) {
+  private void user(String node, Reason reason, boolean isGuess, Map<String, Reason> unreached) {
     int reached = 2 - unreached.size();
     uses.put(
         node,
@@ -45,33 +48,41 @@ class ConsumerVerdictTest {
   void failsIfNoUserReachesIt() {
     assertThat(failure()).as("without users").isEmpty();
     user("lb1", CLOSED, false, Map.of());
-    user("admin1", "", /* isGuess= */ true, Map.of());
+    user("admin1", Reason.NONE, /* isGuess= */ true, Map.of());
     assertThat(failure())
         .isEqualTo(
             "lb1 does not reach shop/web at 127.0.0.1:80, and no other user does: no answer; open"
                 + " its port in the firewall, and check the network between the nodes");
     assertThat(failure("lb2")).as("a silent node may reach it").isEmpty();
-    user("lb2", "it does not reach shop/db at 127.0.0.1:1: x", false, Map.of("web1", "no answer"));
+    user(
+        "lb2",
+        Reason.unreachable("shop/db", "127.0.0.1:1", Reason.other("x")),
+        false,
+        Map.of("web1", SILENT));
     assertThat(failure()).startsWith("lb1, lb2 do not reach shop/web");
   }
 
   @Test
   void doesNotFailIfOneUserMayReachIt() {
-    user("lb1", CLOSED, false, Map.of("web1", "no answer"));
-    for (String reason :
+    user("lb1", CLOSED, false, Map.of("web1", SILENT));
+    for (Reason reason :
         List.of(
-            "",
-            "haproxy.cfg is rejected by its check",
-            CLOSED.replace("no answer", "connecting"),
-            CLOSED.replace(":80", ":81"))) {
-      user("lb2", reason, false, Map.of("web1", "no answer"));
-      assertThat(failure()).as(reason).isEmpty();
+            Reason.NONE,
+            Reason.other("haproxy.cfg is rejected by its check"),
+            Reason.unreachable("shop/web", "127.0.0.1:80", Reason.of(Code.CONNECTING)),
+            Reason.unreachable("shop/web", "127.0.0.1:81", SILENT))) {
+      user("lb2", reason, false, Map.of("web1", SILENT));
+      assertThat(failure()).as(reason.text()).isEmpty();
     }
   }
 
   @Test
   void believesTheCheckOfALoadBalancer() {
-    user("lb1", "it does not reach shop/web: it answers with the status 503", false, Map.of());
+    user(
+        "lb1",
+        Reason.unreachable("shop/web", "", Reason.of(Code.BAD_RESPONSE, "", "with the status 503")),
+        false,
+        Map.of());
     assertThat(failure()).endsWith("503; see each step there: serf-handler why shop/web");
   }
 }

@@ -13,6 +13,8 @@ import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
 import io.github.serfhandler.cluster.reachability.ReachabilityTracker.Target;
 import io.github.serfhandler.cluster.reachability.ServiceDependencies.Use;
 import io.github.serfhandler.files.Unreached;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -107,7 +109,7 @@ public class ReachabilityTrackerTest {
     assertThat(use().isWell()).isTrue();
     assertThat(use().isInDoubt()).isTrue();
     assertThat(run(2)).containsExactly("web2:80");
-    assertThat(use().unreached()).isEqualTo(Map.of("web2", "connection refused"));
+    assertThat(use().unreached()).isEqualTo(Map.of("web2", Reason.of(Code.REFUSED)));
     assertThat(use().reached()).isOne();
     assertThat(run(600)).hasSize(60);
 
@@ -152,7 +154,7 @@ public class ReachabilityTrackerTest {
     closed.add("web1"); // Long after the last connection.
     reach.told(
         List.of(new Unreached("shop/web", new TreeMap<>(Map.of("web1", "no answer")), false)), now);
-    assertThat(use().unreached()).isEqualTo(Map.of("web1", "no answer"));
+    assertThat(use().unreached()).isEqualTo(Map.of("web1", Reason.other("no answer")));
     unused = run(30);
     assertThat(doubts("web1", 60))
         .containsExactly(

@@ -16,6 +16,8 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.KnownNodes.Port;
 import io.github.serfhandler.cluster.status.ClusterProblems.Evidence;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.DownReasons;
 import java.time.Duration;
 import java.time.Instant;
@@ -23,6 +25,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class ClusterProblemsTest {
@@ -43,7 +46,17 @@ class ClusterProblemsTest {
 
   private List<String> problems(Catalog catalog) {
     Snapshot snapshot = new Snapshot("web1", catalog, View.EMPTY, Map.of());
-    Evidence evidence = new Evidence(new DownReasons(reasons), known, isFailedForOthers);
+    Map<String, Map<String, Reason>> received = new HashMap<>();
+    reasons.forEach(
+        (node, texts) ->
+            received.put(
+                node,
+                texts.keySet().stream()
+                    .collect(
+                        Collectors.toMap(
+                            key -> key,
+                            key -> LegacyReasons.readDown(texts.getOrDefault(key, ""))))));
+    Evidence evidence = new Evidence(new DownReasons(received), known, isFailedForOthers);
     List<String> lines = new ArrayList<>();
     ClusterProblems.of(snapshot, evidence, NOW)
         .forEach(problem -> lines.add(problem.severity().word() + " " + problem));

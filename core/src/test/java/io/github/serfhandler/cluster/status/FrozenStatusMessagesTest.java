@@ -24,6 +24,9 @@ import io.github.serfhandler.cluster.reachability.ReachabilityTrackerTest;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.discovery.FailedMembers;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.testing.FrozenMessages.Message;
@@ -51,8 +54,9 @@ class FrozenStatusMessagesTest {
         Map.of("m1", FOURTH.find(ConsumerReports.QUERY, "response", part).payload()));
   }
 
-  private static String notYet(String part) {
+  private static Reason notYet(String part) {
     return DrainAckQuery.reason(FOURTH.find(DrainAckQuery.NAME, "response", part).text())
+        .map(LegacyReasons::readDrainAck)
         .orElseThrow();
   }
 
@@ -61,10 +65,10 @@ class FrozenStatusMessagesTest {
         Map.of(node, FOURTH.find(DownReasons.QUERY, "response", part).payload()));
   }
 
-  private static String reason(String part) {
+  private static Reason reason(String part) {
     return reasons("any", part).byNode().values().stream()
         .flatMap(byService -> byService.values().stream())
-        .filter(reason -> reason.contains(part))
+        .filter(reason -> LegacyReasons.write(reason).contains(part))
         .findFirst()
         .orElseThrow();
   }
@@ -141,7 +145,8 @@ class FrozenStatusMessagesTest {
                 "shop/web",
                 1,
                 0,
-                new TreeMap<>(Map.of("m2", "it answers with the status 404")),
+                new TreeMap<>(
+                    Map.of("m2", Reason.of(Code.BAD_RESPONSE, "", "with the status 404"))),
                 false,
                 false));
   }
@@ -190,7 +195,7 @@ class FrozenStatusMessagesTest {
     DrainAckQuery drain =
         DrainAckQuery.parse(FOURTH.find(DrainAckQuery.NAME, "query", "shop/pair").bytes());
     assertThat(drain).isEqualTo(new DrainAckQuery("m2", List.of("shop/pair:8080"), false));
-    assertThat(notYet("stays in use")).endsWith(DrainAckQuery.KEPT);
+    assertThat(notYet("stays in use")).isEqualTo(Reason.of(Code.FAIL_OPEN, "shop/pair:8080", ""));
     assertThat(drain.answer(snapshot, () -> ""))
         .isEqualTo(FOURTH.find(DrainAckQuery.NAME, "response", "stays in use").text());
   }
@@ -219,12 +224,12 @@ class FrozenStatusMessagesTest {
     "check failed, false"
   })
   void decidesByTheReasonWhetherAnOutageIsPlanned(String part, boolean isPlanned) {
-    assertThat(DownReasons.isPlanned(reason(part))).isEqualTo(isPlanned);
+    assertThat(reason(part).isPlanned()).isEqualTo(isPlanned);
   }
 
   @Test
   void readsTheStartOfADrainFromItsReason() {
-    Instant since = Instant.parse(reason("by root").split(" ", -1)[2].replaceFirst(":$", ""));
+    Instant since = Instant.parse("2026-12-26T13:48:28Z");
     DownReasons reasons = reasons("m1", "by root");
     assertThat(
             ForgottenDrains.of(
@@ -254,7 +259,10 @@ class FrozenStatusMessagesTest {
     Catalog catalog =
         snapshot
             .catalog()
-            .with(List.of(node.with(service -> service.withReason(reason("by root")))));
+            .with(
+                List.of(
+                    node.with(
+                        service -> service.withReason(LegacyReasons.write(reason("by root"))))));
     assertThat(AbsentNodes.drained(catalog, Set.of("m1", "m2"))).containsExactly("m1");
   }
 }

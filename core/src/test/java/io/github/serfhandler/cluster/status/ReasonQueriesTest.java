@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -66,7 +68,10 @@ class ReasonQueriesTest {
       long unused = now.addAndGet(Duration.ofDays(1).toNanos());
       queries.request(List.of("test2"), /* isUrgent= */ true);
       assertThat(queries.reasons(CATALOG).byNode())
-          .isEqualTo(Map.of("test2", Map.of("shop/web:80", "check failed")));
+          .isEqualTo(
+              Map.of(
+                  "test2",
+                  Map.of("shop/web:80", Reason.verbatim(Code.CHECK_FAILED, "check failed"))));
       assertThat(agent.requests("query")).hasSize(5);
     }
   }

@@ -21,7 +21,8 @@ class GroupStatusTest {
   }
 
   private static GroupStatus group(String name, String cause, FileStatus... files) {
-    return new GroupStatus(name, List.of(files), false, "", cause, cause, List.of(), false, NONE);
+    return new GroupStatus(
+        name, List.of(files), false, "", cause, cause, "", List.of(), false, NONE);
   }
 
   private static FileStatus file(State state, String cause) {
@@ -62,11 +63,13 @@ class GroupStatusTest {
         .containsExactly(
             "the program that reads a.cfg is out of date: the reload of a.cfg failed; see the log of"
                 + " that program; the reload is tried again");
+    String name = "the command for changes of shop/*";
+    String failure = "/bin/x status 1";
+    String cause = name + " failed: " + failure;
     assertThat(
             problems(
-                group(
-                    "the command for changes of shop/*",
-                    "the command for changes of shop/* failed: /bin/x status 1")))
+                new GroupStatus(
+                    name, List.of(), false, "", cause, cause, failure, List.of(), false, NONE)))
         .containsExactly("the command for changes of shop/* fails: /bin/x status 1");
   }
 
@@ -77,7 +80,7 @@ class GroupStatusTest {
         List.of(new Unreached("shop/web", reasons, true), new Unreached("shop/db", reasons, false));
     assertThat(
             problems(
-                new GroupStatus("a.cfg", List.of(), false, "", "", "", unreached, false, NONE)))
+                new GroupStatus("a.cfg", List.of(), false, "", "", "", "", unreached, false, NONE)))
         .singleElement()
         .asString()
         .startsWith("HAProxy cannot check shop/web: web1: it answers 400; set host");

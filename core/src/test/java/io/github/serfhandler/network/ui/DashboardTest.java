@@ -358,7 +358,7 @@ class DashboardTest {
         () ->
             List.of(
                 new GroupStatus(
-                    "web.cfg", List.of(file), false, "", "", "", List.of(), false, counters)),
+                    "web.cfg", List.of(file), false, "", "", "", "", List.of(), false, counters)),
         List::of,
         () ->
             List.of(
@@ -414,6 +414,8 @@ class DashboardTest {
     }
     assertThat(state.required("reasons").compact())
         .isEqualTo("{\"b\":{\"shop/web:80\":\"drained since noon\"}}");
+    assertThat(state.required("reasonCodes").compact())
+        .isEqualTo("{\"b\":{\"shop/web:80\":\"DRAINED\"}}");
   }
 
   @Test

@@ -18,6 +18,8 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckSpec;
@@ -656,9 +658,10 @@ class LocalServicesTest {
   @EnumSource(HealthStatus.class)
   void theReasonForOtherNodesIsMaskedInEveryStatus(HealthStatus status) {
     ServiceState state =
-        new ServiceState(web(80), status, "slow dsn=Zq7", clock.instant(), /* drained= */ false);
+        new ServiceState(
+            web(80), status, Reason.other("slow dsn=Zq7"), clock.instant(), /* drained= */ false);
 
-    assertThat(StateReport.downReason(state)).endsWith("slow dsn=***");
+    assertThat(LegacyReasons.write(StateReport.downReason(state))).endsWith("slow dsn=***");
   }
 
   @Test

@@ -15,7 +15,7 @@ import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -143,7 +143,7 @@ class FrozenRecordMessagesTest {
         .extracting(RecordedService::reason)
         .filteredOn(reason -> reason.startsWith("returns after"))
         .isNotEmpty()
-        .allMatch(DownReasons::isPlanned);
+        .allMatch(text -> LegacyReasons.readDown(text).isPlanned());
   }
 
   @Test

@@ -25,6 +25,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Names;
@@ -251,6 +252,7 @@ public final class CatalogCommands {
           row.status().equals(DOWN)
               ? reasons
                       .of(row.product(), row.service(), instance)
+                      .map(Reason::text)
                       .orElse(
                           "no answer from "
                               + instance.node()

@@ -20,6 +20,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -119,11 +120,13 @@ final class NodeResults {
 
     /** All goes as planned there, and the node knows how long that can take. */
     static Result planned(String reason) {
-      return new Result("stored", "stored, but " + reason, PLANNED);
+      return new Result(
+          "stored", "stored, but " + LegacyReasons.readPending(reason).text(), PLANNED);
     }
 
     static Result stored(String reason) {
-      return new Result("stored", "stored, but " + reason, FETCH_TIMEOUT);
+      return new Result(
+          "stored", "stored, but " + LegacyReasons.readPending(reason).text(), FETCH_TIMEOUT);
     }
 
     /** Whether it can still change. */

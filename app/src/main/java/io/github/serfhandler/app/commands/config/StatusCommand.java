@@ -15,6 +15,8 @@ import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.ConfigStatus.ProductStatus;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.problem.Reason.Code;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -108,9 +110,11 @@ final class StatusCommand {
 
   /** Returns the state of a node that has the newest version, and a reason why it lacks effect. */
   private static String unapplied(String reason) {
-    return reason.startsWith("waiting for ") || reason.contains(": waiting for ")
-        ? WAITING
-        : NOT_APPLIED;
+    return LegacyReasons.readPending(reason).code() == Code.WAITING ? WAITING : NOT_APPLIED;
+  }
+
+  private static @Nullable String text(String reason) {
+    return reason.isEmpty() ? null : LegacyReasons.readPending(reason).text();
   }
 
   private SortedSet<String> nodes(String state) {
@@ -187,7 +191,7 @@ final class StatusCommand {
             version == null ? null : version.number(),
             hash.isEmpty() ? null : hash.substring(0, SHORT_HASH),
             state,
-            state.equals(ABSENT) ? ProductNodes.NEVER_RAN : reason.isEmpty() ? null : reason
+            state.equals(ABSENT) ? ProductNodes.NEVER_RAN : text(reason)
           });
     }
     print(rows, "node", "version", "hash", "state", "reason");
@@ -358,7 +362,7 @@ final class StatusCommand {
             status.digest(),
             status.drifted(),
             state,
-            isApplied ? null : status.reason()
+            text(status.reason())
           });
     }
     return isEqual;

@@ -21,6 +21,9 @@ import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.ConsumerVerdict;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.tags.ServiceTags;
@@ -135,14 +138,12 @@ public final class DrainWait {
    */
   void awaitEndOfUse(String name, List<String> awaited, boolean hasAgent)
       throws InterruptedException {
-    SortedMap<String, String> open = ask(awaited, hasAgent);
+    SortedMap<String, Reason> open = ask(awaited, hasAgent);
     while (!open.isEmpty()) {
-      boolean isKept =
-          open.values().stream().allMatch(reason -> reason.endsWith(DrainAckQuery.KEPT));
+      boolean isKept = open.values().stream().allMatch(reason -> reason.code() == Code.FAIL_OPEN);
       if (isOverdue() || (isKept && hasPassed(KEPT_LIMIT))) {
         warnOfFailedNodes(name);
-        throw new FailedException(
-            "some nodes still use %s: %s".formatted(name, NodeReasons.text(open)));
+        throw new FailedException("some nodes still use %s: %s".formatted(name, text(open)));
       }
       pause();
       open = ask(awaited, hasAgent);
@@ -166,7 +167,7 @@ public final class DrainWait {
   /** Waits until all nodes use the services, and returns the exit status. */
   int awaitUse(String name, List<String> awaited, boolean hasAgent) throws InterruptedException {
     while (true) {
-      SortedMap<String, String> open = new TreeMap<>();
+      SortedMap<String, Reason> open = new TreeMap<>();
       String fault = "";
       try {
         open = ask(awaited, hasAgent);
@@ -196,7 +197,7 @@ public final class DrainWait {
           invocation.report(unserved);
           return ExitStatus.FAILED;
         }
-        warnNotUsed(name, fault.isEmpty() ? NodeReasons.text(open) : fault);
+        warnNotUsed(name, fault.isEmpty() ? text(open) : fault);
         return ExitStatus.DONE;
       }
       pause();
@@ -249,7 +250,7 @@ public final class DrainWait {
   }
 
   /** Returns why an instance serves none of its users; empty if each may serve one. */
-  private String unserved(Map<String, String> open) {
+  private String unserved(Map<String, Reason> open) {
     if (open.values().stream().noneMatch(ConsumerVerdict::isUnreached)) {
       return "";
     }
@@ -301,8 +302,8 @@ public final class DrainWait {
   }
 
   /** Returns the nodes that have not followed yet, each with the reason. */
-  private SortedMap<String, String> ask(List<String> awaited, boolean hasAgent) {
-    SortedMap<String, String> open = new TreeMap<>(NaturalOrder.INSTANCE);
+  private SortedMap<String, Reason> ask(List<String> awaited, boolean hasAgent) {
+    SortedMap<String, Reason> open = new TreeMap<>(NaturalOrder.INSTANCE);
     ServiceTags tags = new ServiceTags(client.stats().tags());
     ProductNodes fleet = new ProductNodes(client, invocation);
     self = fleet.self();
@@ -324,13 +325,16 @@ public final class DrainWait {
       }
       if (inUse && found.isEmpty()) {
         String reason = LocalInstance.reason(agent, entry);
-        open.put(self, entry + " is not announced yet" + (reason.isEmpty() ? "" : ": " + reason));
+        open.put(
+            self,
+            Reason.other(
+                entry + " is not announced yet" + (reason.isEmpty() ? "" : ": " + reason)));
         return open;
       }
       found.removeIf(one -> standbys.contains(one.toString()));
       if (inUse && found.stream().anyMatch(ServiceRegistration::down)) {
         // Others use it nevertheless if all instances are out of service.
-        open.put(self, entry + " is still out of service");
+        open.put(self, Reason.other(entry + " is still out of service"));
         return open;
       }
       services.addAll(found);
@@ -406,7 +410,13 @@ public final class DrainWait {
   }
 
   /** Returns why a node has not followed yet; empty if nobody waits for it. */
-  private Optional<String> reasonOf(String node) {
-    return DrainAckQuery.reason(answers.getOrDefault(node, ""));
+  private Optional<Reason> reasonOf(String node) {
+    return DrainAckQuery.reason(answers.getOrDefault(node, "")).map(LegacyReasons::readDrainAck);
+  }
+
+  private static String text(Map<String, Reason> reasons) {
+    SortedMap<String, String> texts = new TreeMap<>(NaturalOrder.INSTANCE);
+    reasons.forEach((node, reason) -> texts.put(node, reason.text()));
+    return NodeReasons.text(texts);
   }
 }

@@ -10,6 +10,8 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.status.RotationCount;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Addresses;
@@ -61,11 +63,18 @@ public record WhyInstance(String name, List<Step> steps) {
    * @param isPlace whether it is a place where the instance is used, and not a condition for that
    * @param finding what was found: a sentence, which the subject of a place begins
    * @param remedy what mends it, with a command at its end; may be empty
+   * @param namesSubject whether the finding already begins with the subject
    */
-  record Step(Result result, boolean isPlace, String subject, String finding, String remedy) {
+  record Step(
+      Result result,
+      boolean isPlace,
+      String subject,
+      String finding,
+      String remedy,
+      boolean namesSubject) {
     /** Returns the whole sentence. */
     String text() {
-      return isPlace && !finding.startsWith(subject) ? subject + " " + finding : finding;
+      return isPlace && !namesSubject ? subject + " " + finding : finding;
     }
   }
 
@@ -94,7 +103,7 @@ public record WhyInstance(String name, List<Step> steps) {
 
   /** One that its node does not announce. */
   static WhyInstance unannounced(String name, String finding, String remedy) {
-    return new WhyInstance(name, List.of(new Step(Result.FAIL, false, "tag", finding, remedy)));
+    return new WhyInstance(name, List.of(condition(Result.FAIL, "tag", finding, remedy)));
   }
 
   /** Follows an instance that a node announces. */
@@ -115,11 +124,11 @@ public record WhyInstance(String name, List<Step> steps) {
   }
 
   private static Step condition(Result result, String subject, String finding, String remedy) {
-    return new Step(result, false, subject, finding, remedy);
+    return new Step(result, false, subject, finding, remedy, /* namesSubject= */ false);
   }
 
   private static Step place(Result result, String subject, String finding, String remedy) {
-    return new Step(result, true, subject, finding, remedy);
+    return new Step(result, true, subject, finding, remedy, /* namesSubject= */ false);
   }
 
   private static Step ofNode(Node node, Instance instance, Snapshot snapshot) {
@@ -164,11 +173,13 @@ public record WhyInstance(String name, List<Step> steps) {
     } else if (!service.down()) {
       return condition(Result.OK, "service", service + " is in service", "");
     }
-    String reason =
+    Reason why =
         known
             .reasons
             .of(service.product(), service.service(), instance)
-            .orElse("it is in the tag down of its node, where no serf-handler says why");
+            .orElse(
+                Reason.other("it is in the tag down of its node, where no serf-handler says why"));
+    String reason = why.text();
     Catalog catalog = known.snapshot.catalog();
     boolean hasHealthy = !catalog.healthy(service.product(), service.service()).isEmpty();
     if (service.isStandby() && hasHealthy) {
@@ -186,22 +197,22 @@ public record WhyInstance(String name, List<Step> steps) {
         isUsed ? Result.WARN : Result.FAIL,
         "service",
         reason + (isUsed ? STAYS : ""),
-        remedy(node, service, reason));
+        remedy(node, service, why));
   }
 
-  private static String remedy(Node node, ServiceRegistration service, String reason) {
+  private static String remedy(Node node, ServiceRegistration service, Reason reason) {
     String there = ", on " + node.name() + ": ";
-    if (reason.startsWith("drained")) {
+    if (reason.code() == Code.DRAINED) {
       return "bring it back"
           + there
           + "serf-handler undrain "
           + ServiceTags.withoutPort(service.toString());
-    } else if (reason.startsWith("set by hand")) {
+    } else if (reason.code() == Code.SET_BY_HAND) {
       return "remove it from the configuration of the Serf agent, and"
           + there
           + "serf tags -delete down";
     }
-    return DownReasons.isPlanned(reason)
+    return reason.isPlanned()
         ? "wait some seconds"
         : "see its checks" + there + "serf-handler checks";
   }
@@ -312,11 +323,13 @@ public record WhyInstance(String name, List<Step> steps) {
       if (isWanted) {
         return unused == null
             ? place(Result.OK, HAPROXY, "uses it", "")
-            : place(
+            : new Step(
                 Result.FAIL,
+                /* isPlace= */ true,
                 HAPROXY,
                 unused.text() + because,
-                unused.remedy().isEmpty() ? remedy : unused.remedy());
+                unused.remedy().isEmpty() ? remedy : unused.remedy(),
+                /* namesSubject= */ true);
       }
       return unused == null ? place(Result.FAIL, HAPROXY, "still uses it" + because, remedy) : null;
     }

@@ -108,7 +108,7 @@ record WhyMissing(
             one ->
                 one.getKey().equals(service)
                     || ServiceTags.withoutPort(one.getKey()).equals(service))
-        .map(Map.Entry::getValue)
+        .map(one -> one.getValue().text())
         .findFirst()
         .orElse("");
   }

@@ -13,6 +13,8 @@ import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -105,7 +107,8 @@ class CatalogCommandsTest {
             List.of(
                 new Member("a", address(1), 7946, tags, MemberStatus.ALIVE),
                 new Member("b", address(2), 7946, tags, MemberStatus.ALIVE)));
-    Map<String, String> drained = Map.of("p/web:80", "drained since noon");
+    Map<String, Reason> drained =
+        Map.of("p/web:80", Reason.verbatim(Code.DRAINED, "drained since noon"));
     DownReasons reasons = new DownReasons(Map.of("a", drained, "b", drained));
     assertThat(
             printed(

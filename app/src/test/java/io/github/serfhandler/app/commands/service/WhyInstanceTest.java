@@ -14,6 +14,7 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.DownReasons;
 import java.net.InetAddress;
 import java.time.Instant;
@@ -68,7 +69,8 @@ class WhyInstanceTest {
     DownReasons reasons =
         reason.isEmpty()
             ? DownReasons.NONE
-            : new DownReasons(Map.of("web1", Map.of("shop/web:80", reason)));
+            : new DownReasons(
+                Map.of("web1", Map.of("shop/web:80", LegacyReasons.readDown(reason))));
     Snapshot snapshot = new Snapshot("lb", catalog, view, Map.of(), Map.of(), subscription);
     return WhyInstance.of(
         node,
