@@ -1,5 +1,7 @@
 package io.github.serfhandler.config.antientropy;
 
+import io.github.serfhandler.util.RateLimiter;
+
 /**
  * Limits the rate of messages. Not thread-safe. There are three limits:
  *
@@ -31,47 +33,40 @@ final class SendBudget {
   /** Gossip carries so many in its next rounds. */
   private static final int NEWS_AT_ONCE = 16;
 
-  private final double burst;
-  private final double debt;
   private final long gap;
-  private double tokens;
-  private long filledAt;
+  private final RateLimiter shared;
+  private final RateLimiter news;
   private long ownAt = Long.MIN_VALUE;
-
-  /** When the limit for changes would be as after a long pause. */
-  private long newsRestAt = Long.MIN_VALUE / 2;
-
   private long waitingSince = Long.MAX_VALUE;
   private long maxWait;
 
   SendBudget(int rate) {
-    this.burst = Math.max(1, rate * BURST);
-    this.debt = rate * DEBT;
+    long longAgo = Long.MIN_VALUE / 2;
     this.gap = SECOND / rate;
-    this.tokens = burst;
-    this.filledAt = Long.MIN_VALUE;
+    this.shared = RateLimiter.every(gap, Math.max(1, rate * BURST), rate * DEBT, longAgo);
+    this.news = RateLimiter.every(gap, NEWS_AT_ONCE, /* maxDebt= */ 0, longAgo);
   }
 
   /** Counts a message of another node. */
   void received(long now) {
-    take(now);
+    shared.add(1, now);
   }
 
   /** Counts an own message. */
   void sent(long now) {
-    take(now);
+    shared.add(1, now);
     ownAt = now + gap;
     waitingSince = Long.MAX_VALUE;
   }
 
   /** Counts a change, besides {@link #sent}. */
   void sentNews(long now) {
-    newsRestAt = Math.max(newsRestAt, now) + gap;
+    news.add(1, now);
   }
 
   /** Returns when the next change may be sent. */
   long newsAt() {
-    return newsRestAt - (NEWS_AT_ONCE - 1) * gap;
+    return news.readyAt();
   }
 
   /** Returns when the limit for own messages allows the next one. */
@@ -86,8 +81,7 @@ final class SendBudget {
    *     send despite an empty bucket use half of the rate together
    */
   long sharedAt(long now, ResponseDelays delays) {
-    fill(now);
-    if (tokens >= 1) {
+    if (shared.waitAt(now) == 0) {
       waitingSince = Long.MAX_VALUE;
       return now;
     }
@@ -99,18 +93,6 @@ final class SendBudget {
     } else if (now - waitingSince >= maxWait) {
       return now;
     }
-    return now + 1 + (long) ((1 - tokens) * gap);
-  }
-
-  private void take(long now) {
-    fill(now);
-    tokens = Math.max(-debt, tokens - 1);
-  }
-
-  private void fill(long now) {
-    if (filledAt != Long.MIN_VALUE) {
-      tokens = Math.min(burst, tokens + (double) (now - filledAt) / gap);
-    }
-    filledAt = now;
+    return shared.readyAt() + 1;
   }
 }

@@ -26,6 +26,7 @@ import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.legacy.MetadataPlan.Other;
 import io.github.serfhandler.service.registry.Announcer;
 import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.util.RateLimiter;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
@@ -104,8 +105,8 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   /** Whether this node signs. */
   private boolean signs;
 
-  /** When each key that has changed may change {@link #BURST} times at once again. */
-  private final Map<Key, Long> rested = new HashMap<>();
+  /** The rate limit of each key that has changed recently. */
+  private final Map<Key, RateLimiter> limits = new HashMap<>();
 
   /** When each unused key may be deleted. */
   private final Map<Key, Long> unused = new HashMap<>();
@@ -290,7 +291,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
             }
           });
       memories.keySet().retainAll(registered.keySet());
-      rested.values().removeIf(time -> time - now <= 0);
+      limits.values().removeIf(limit -> limit.isFull(now));
       for (Map.Entry<Service, Registered> one : registered.entrySet()) {
         Memory memory = memories.computeIfAbsent(one.getKey(), name -> new Memory(now));
         Work work = new Work(round, one.getKey(), one.getValue(), memory);
@@ -538,8 +539,9 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       }
       long now = round.now();
       Key key = plan.shared().isPresent() ? service.sharedKey().orElseThrow() : ownKey();
-      long rest = rested.getOrDefault(key, now);
-      long wait = rest - (BURST - 1) * PAUSE_NANOS - now;
+      RateLimiter limit =
+          limits.computeIfAbsent(key, first -> RateLimiter.every(PAUSE_NANOS, BURST, 0, now));
+      long wait = limit.waitAt(now);
       if (wait > 0) {
         warnOnce(
             "%s changes its tags or metadata again and again; other nodes see only one change in %d s"
@@ -558,7 +560,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
         }
         UpdateResult unusedResult = replica.apply(next, "registration");
         round.to().send(key);
-        rested.put(key, rest + PAUSE_NANOS);
+        limit.add(1, now);
         log.log(Level.INFO, "published the tags and metadata of %s: %s".formatted(service, next));
       } catch (RejectedException | TooLongException e) {
         if (!isChanging) { // What is shown is right.

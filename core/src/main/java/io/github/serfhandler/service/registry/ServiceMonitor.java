@@ -22,6 +22,7 @@ import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Backoff;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.util.RateLimiter;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -112,7 +113,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
 
   // Of the thread that sets the tags.
   private final Backoff retries = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(5));
-  private long nextChange;
+  private final RateLimiter changes;
   private long nextUrgent;
   private long nextTry;
   private long nextStatus;
@@ -132,7 +133,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     this.privateFile =
         new StateFile(store, confDir, PRIVATE_STATUS_FILE, FileAccess.mode(0600), LOG);
     this.begin = now;
-    this.nextChange = now;
+    this.changes = RateLimiter.every(CHANGE_NANOS, BURST, /* maxDebt= */ 0, now);
     this.nextUrgent = now;
     this.nextTry = now;
     this.nextStatus = now;
@@ -227,7 +228,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     long pause =
         services.hasLostTags(tags) || !planned.inUse().containsAll(tags.inUse())
             ? nextUrgent - now
-            : nextChange - now - (BURST - 1) * CHANGE_NANOS;
+            : changes.waitAt(now);
     long wait = Math.max(nextTry - now, pause);
     if (services.isStarting()) {
       wait = Math.max(wait, begin + START_NANOS - now);
@@ -243,8 +244,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     try {
       LocalTags.Change change = announcer.interruptibly(() -> services.announce(client));
       if (!change.before().equals(change.after())) {
-        long debt = Math.max(nextChange - now, 0) + CHANGE_NANOS;
-        nextChange = now + Math.min(debt, BURST * CHANGE_NANOS);
+        changes.add(1, now);
       }
       nextUrgent = now + URGENT_NANOS;
       nextTry = now + READ_NANOS;

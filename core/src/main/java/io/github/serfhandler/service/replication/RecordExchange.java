@@ -12,6 +12,7 @@ import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.util.RateLimiter;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
@@ -216,7 +217,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private volatile boolean isUnsaved;
 
   /** Of the thread that reads messages. */
-  private final RateLimit reading;
+  private final RateLimiter reading;
 
   // Of the worker.
   private byte[] repeated = new byte[0];
@@ -225,7 +226,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private long announceAt;
   private @Nullable Long saveAt;
   private long savedAt;
-  private final RateLimit sending;
+  private final RateLimiter sending;
 
   /** Reads what an earlier process has kept in a configuration directory. */
   public RecordExchange(Sender sender, NodeRecords records, FileStore store, Path confDir) {
@@ -251,8 +252,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     long now = nanoTime.getAsLong();
     this.savedAt = now;
     this.announceAt = now;
-    this.reading = new RateLimit(READ_BYTES_PER_SECOND, READ_AT_ONCE, now);
-    this.sending = new RateLimit(SENT_BYTES_PER_SECOND, SENT_AT_ONCE, now);
+    this.reading = RateLimiter.perSecond(READ_BYTES_PER_SECOND, READ_AT_ONCE, now);
+    this.sending = RateLimiter.perSecond(SENT_BYTES_PER_SECOND, SENT_AT_ONCE, now);
     this.own = files.own(random);
     this.tcp = new TcpFallback(random, () -> catalog.nodes().size());
     files.read(records);
