@@ -15,8 +15,8 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.registry.DrainRequest;
 import io.github.serfhandler.service.registry.ServiceMonitor;
+import io.github.serfhandler.util.BlockingHttpClient;
 import io.github.serfhandler.util.FileLock;
-import io.github.serfhandler.util.TimedExchange;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.SocketTimeoutException;
@@ -47,7 +47,6 @@ public final class AgentClient {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
   private static final int MAX_BYTES = 64 * 1024 * 1024;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
-  private static final String END_OF_HEAD = "\r\n\r\n";
 
   private final Settings settings;
   private final Path confDir;
@@ -195,16 +194,13 @@ public final class AgentClient {
               .with(CommandRoutes.CONF_DIR, JsonValue.of(confDir.toAbsolutePath().toString()))
               .with(CommandRoutes.UNTIL, JsonValue.of(Instant.now().plus(timeout).toEpochMilli()))
               .compact();
-      String head = "PUT " + path + " HTTP/1.0\r\nHost: localhost\r\nContent-Length: ";
-      byte[] request = (head + body.getBytes(UTF_8).length + END_OF_HEAD + body).getBytes(UTF_8);
-      String answer =
-          new String(
-              TimedExchange.run(UnixDomainSocketAddress.of(socket), request, MAX_BYTES, timeout),
-              UTF_8);
-      if (answer.startsWith(" 200 ", "HTTP/1.1".length())) {
-        return Optional.of(JsonValue.parse(answer.substring(answer.indexOf(END_OF_HEAD) + 1)));
-      }
-      LOG.log(Level.DEBUG, "using the files; the agent answers: " + SafeText.quote(answer));
+      BlockingHttpClient http = new BlockingHttpClient(MAX_BYTES, timeout);
+      var server = UnixDomainSocketAddress.of(socket);
+      byte[] response = http.send(server, "localhost", "PUT", path, body.getBytes(UTF_8));
+      return Optional.of(JsonValue.parse(new String(response, UTF_8)));
+    } catch (BlockingHttpClient.StatusException e) {
+      String response = SafeText.quote(String.valueOf(e.getMessage()));
+      LOG.log(Level.DEBUG, "using the files; the agent answers: " + response);
     } catch (IOException | JsonException e) {
       hangs = e instanceof SocketTimeoutException;
       LOG.log(Level.DEBUG, "using the files; cannot ask at " + socket + ": " + e.getMessage());

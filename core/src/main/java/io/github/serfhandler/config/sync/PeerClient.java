@@ -12,11 +12,10 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.util.TimedExchange;
+import io.github.serfhandler.util.BlockingHttpClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ProtocolException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,7 +48,6 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class PeerClient {
   static final String PATH = "/v1";
   static final int VERSION = 2;
-  private static final int MAX_HEAD_BYTES = 4 * 1024;
 
   /** Maximum size of a reply before its encryption: the longest content and its first line. */
   static final int MAX_REPLY_BYTES = Update.MAX_FILE_BYTES + 64 * 1024;
@@ -81,7 +79,7 @@ public final class PeerClient {
   /** The peers that know only {@link LegacyPeerFormat}. */
   private final Set<InetSocketAddress> firstFormat = ConcurrentHashMap.newKeySet();
 
-  private final Duration timeout;
+  private final BlockingHttpClient http;
 
   /** Creates a client with a timeout of 10 s for each request. */
   public PeerClient(PeerSecret secret) {
@@ -91,7 +89,7 @@ public final class PeerClient {
   PeerClient(PeerSecret secret, Duration timeout) {
     this.cipher = new MessageCipher(secret);
     this.firstCipher = LegacyPeerFormat.cipher(secret);
-    this.timeout = timeout;
+    this.http = new BlockingHttpClient(MAX_REPLY_BYTES + MessageCipher.OVERHEAD, timeout);
   }
 
   /**
@@ -278,43 +276,18 @@ public final class PeerClient {
   private byte[] send(InetSocketAddress peer, MessageCipher with, byte[] content)
       throws IOException, InterruptedException {
     byte[] request = with.request(content);
-    byte[] reply = with.openReply(post(peer, request), request);
-    if (reply == null) {
+    byte[] reply;
+    try {
+      reply = with.openReply(http.send(peer, text(peer), "POST", PATH, request), request);
+    } catch (BlockingHttpClient.StatusException e) {
+      throw e.isForbidden
+          ? new ForbiddenException()
+          : new ProtocolException("this is not the peer port of a serf-handler");
+    }
+    if (reply == null) { // The cipher also detects a truncated response.
       throw new IOException("response authentication failed");
     }
     return reply;
-  }
-
-  /**
-   * Posts a body over HTTP/1.1 and returns that of the reply, which ends with the connection. The
-   * cipher notices if it is incomplete.
-   */
-  private byte[] post(InetSocketAddress peer, byte[] body)
-      throws IOException, InterruptedException {
-    String head =
-        "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\nConnection: close\r\n\r\n"
-            .formatted(PATH, text(peer), body.length);
-    byte[] request =
-        ByteBuffer.allocate(head.length() + body.length)
-            .put(head.getBytes(StandardCharsets.US_ASCII))
-            .put(body)
-            .array();
-    int max = MAX_HEAD_BYTES + MAX_REPLY_BYTES + MessageCipher.OVERHEAD;
-    return body(TimedExchange.run(peer, request, max, timeout));
-  }
-
-  /** Returns the body of an HTTP response. */
-  private static byte[] body(byte[] response) throws IOException {
-    int length = Math.min(response.length, MAX_HEAD_BYTES);
-    String start = new String(response, 0, length, StandardCharsets.ISO_8859_1);
-    int end = start.indexOf("\r\n\r\n");
-    if (start.startsWith("HTTP/1.1 403 ")) {
-      throw new ForbiddenException();
-    }
-    if (!start.startsWith("HTTP/1.1 200 ") || end < 0) {
-      throw new ProtocolException("this is not the peer port of a serf-handler");
-    }
-    return Arrays.copyOfRange(response, end + 4, response.length);
   }
 
   /** Returns an address as {@code 10.0.0.1:7947} or {@code [::1]:7947}. */
