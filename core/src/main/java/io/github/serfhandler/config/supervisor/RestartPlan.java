@@ -17,6 +17,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class RestartPlan {
   static final Duration ABSENCE = Duration.ofSeconds(30);
+  /**
+   * The debounce time. {@link io.github.serfhandler.util.RetrySchedule} does not apply here: it
+   * runs work after every change, whereas a restart is cancelled when the values change back, and
+   * its maximum delay starts when the restart becomes necessary, not at the first change.
+   */
   private static final long QUIET = Duration.ofMillis(500).toNanos();
 
   private final Values given;
