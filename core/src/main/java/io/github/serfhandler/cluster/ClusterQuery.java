@@ -62,6 +62,13 @@ public final class ClusterQuery {
       busy = Collections.unmodifiableSortedMap(busy);
       silent = Collections.unmodifiableSortedSet(silent);
     }
+
+    /** Returns the valid responses by node. */
+    public <R> SortedMap<String, R> decode(QueryType<?, R> type) {
+      SortedMap<String, R> valid = new TreeMap<>(NaturalOrder.INSTANCE);
+      answers.forEach((node, raw) -> type.response(node, raw).ifPresent(it -> valid.put(node, it)));
+      return valid;
+    }
   }
 
   /**
@@ -130,7 +137,8 @@ public final class ClusterQuery {
       return new Answers(answers, busy, silent);
     }
     Duration limit = question.build().timeout();
-    Duration patience = patience(members.size());
+    // The time until silent nodes are asked again grows with the size of the cluster.
+    Duration patience = Duration.ofSeconds(String.valueOf(members.size()).length());
     if (!limit.isZero() && limit.dividedBy(2).compareTo(patience) < 0) {
       patience = limit.dividedBy(2);
     }
@@ -159,10 +167,5 @@ public final class ClusterQuery {
     silent.removeAll(all.keySet());
     silent.removeAll(busy.keySet());
     return new Answers(answers, busy, silent);
-  }
-
-  /** Returns when the silent nodes are asked again: a question needs longer in a large cluster. */
-  private static Duration patience(int members) {
-    return Duration.ofSeconds(String.valueOf(members).length());
   }
 }

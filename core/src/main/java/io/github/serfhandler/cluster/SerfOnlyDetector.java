@@ -8,7 +8,6 @@ import io.github.serfhandler.client.QueryOutcome;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
-import io.github.serfhandler.config.publish.ConfigEvent;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
@@ -156,11 +155,11 @@ public final class SerfOnlyDetector implements AutoCloseable {
   /** Asks as many nodes as a question has room for: those whose silence expires first. */
   private void ask(SerfClient client, String self, Map<String, Long> open, long pauseMillis)
       throws InterruptedException {
-    Payload use = Payload.of(new DrainAckQuery(self, List.of(), /* inUse= */ true).payload());
+    DrainAckQuery use = new DrainAckQuery(self, List.of(), /* inUse= */ true);
     List<String> names = new ArrayList<>();
     for (var node : open.entrySet().stream().sorted(Map.Entry.comparingByValue()).toList()) {
       names.add(node.getKey());
-      if (names.size() > 1 && !QueryRequest.hasRoom(use, names)) {
+      if (names.size() > 1 && !QueryRequest.hasRoom(Payload.of(use.payload()), names)) {
         names.remove(node.getKey());
         break;
       }
@@ -169,9 +168,7 @@ public final class SerfOnlyDetector implements AutoCloseable {
     Set<String> silent = new HashSet<>(names);
     // The first version answers only the first one; one that keeps no configuration, the second.
     for (QueryRequest.Builder question :
-        List.of(
-            QueryRequest.builder(ConfigEvent.STATUS.wireName()),
-            QueryRequest.builder(DrainAckQuery.NAME).payload(use))) {
+        List.of(Queries.Config.STATUS.request(""), Queries.DRAIN_ACK.request(use))) {
       List<String> asked = names.stream().filter(name -> !answered.contains(name)).toList();
       if (!asked.isEmpty()) {
         QueryRequest request =

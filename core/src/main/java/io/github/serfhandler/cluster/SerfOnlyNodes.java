@@ -5,12 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.client.Payload;
-import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.KnownNodes.Known;
 import io.github.serfhandler.json.JsonArray;
-import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,20 +63,22 @@ public final class SerfOnlyNodes {
       return Set.of();
     }
     List<String> informant = List.of(informant(self, members));
-    Payload answer =
+    List<String> handlers =
         new ClusterQuery(client, informant)
-            .only(QueryRequest.builder(QUERY).timeout(BRIEF), informant)
-            .answers()
+            .only(Queries.HANDLER_NODES.request("").timeout(BRIEF), informant)
+            .decode(Queries.HANDLER_NODES)
             .get(informant.get(0));
-    if (answer == null) {
+    if (handlers == null) {
       return Set.of();
     }
-    try {
-      JsonValue.parseMessage(answer.bytes()).asArray().forEach(name -> names.remove(name.asText()));
-      return names;
-    } catch (JsonException e) {
-      return Set.of(); // Another program answers there.
-    }
+    handlers.forEach(names::remove);
+    return names;
+  }
+
+  static List<String> parse(byte[] response) {
+    return JsonValue.parseMessage(response).asArray().elements().stream()
+        .map(JsonValue::asText)
+        .toList();
   }
 
   /** Returns whom to ask: this node answers at once, but only the tag shows that one can. */

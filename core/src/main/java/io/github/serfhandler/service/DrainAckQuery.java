@@ -36,6 +36,9 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
   /** The answer of a node that has nothing to do. */
   public static final String DONE = "ok";
 
+  /** The maximum length of a response from the daemon, in characters. */
+  public static final int MAX_RESPONSE = 300;
+
   /** Before the reason in other answers, to tell them from those of other programs. */
   private static final String NOT_YET = "not yet: ";
 

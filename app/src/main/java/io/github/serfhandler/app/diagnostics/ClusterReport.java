@@ -15,6 +15,7 @@ import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
@@ -161,7 +162,7 @@ public record ClusterReport(
     return ConsumerReports.ask(
         new ClusterQuery(client, nodes),
         nodes,
-        DependencyQuery.about(services).request().timeout(timeout));
+        Queries.DEPENDENCIES.request(DependencyQuery.about(services)).timeout(timeout));
   }
 
   /**

@@ -74,7 +74,7 @@ public record ConsumerReports(
   /**
    * Asks nodes which services they use.
    *
-   * @param question a {@link DependencyQuery#request}
+   * @param question a request of {@code Queries.DEPENDENCIES}
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not answer
    */
   public static ConsumerReports ask(

@@ -2,8 +2,6 @@ package io.github.serfhandler.cluster.reachability;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.github.serfhandler.client.Payload;
-import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
@@ -38,11 +36,6 @@ public record DependencyQuery(Set<String> first, String asker, Optional<Duration
   /** Returns a question that causes no connection. */
   public static DependencyQuery about(Set<String> services) {
     return new DependencyQuery(services, "", Optional.empty());
-  }
-
-  /** Starts the query. */
-  public QueryRequest.Builder request() {
-    return QueryRequest.builder(ConsumerReports.QUERY).payload(Payload.of(payload()));
   }
 
   public byte[] payload() {

@@ -3,13 +3,11 @@ package io.github.serfhandler.cluster.rollout;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.client.Payload;
-import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
 import io.github.serfhandler.cluster.rollout.BatchResponse.State;
 import io.github.serfhandler.cluster.rollout.RolloutCoordinator.Host;
-import io.github.serfhandler.json.JsonException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -226,19 +224,14 @@ final class ReachabilityGate {
       }
     }
     host.query(
-        QueryRequest.builder(ReachabilityQuery.NAME)
-            .payload(Payload.of(query.payload()))
-            .timeout(Rollout.ROUND),
+        Queries.REACHABILITY.request(query).timeout(Rollout.ROUND),
         members.nodes().stream().map(Node::name).collect(Collectors.toSet()),
         expected,
         (name, answer) -> {
           User user = user(name);
-          try {
-            user.doubts = ReachabilityQuery.doubts(answer.bytes());
-            user.silences = 0;
-          } catch (JsonException e) { // Another program answers there.
-            user.silences = QUESTIONS;
-          }
+          List<Doubt> doubts = Queries.REACHABILITY.response(name, answer).orElse(null);
+          user.doubts = doubts == null ? user.doubts : doubts;
+          user.silences = doubts == null ? QUESTIONS : 0;
         });
     users.forEach((name, user) -> user.doubts = isAlive(members, name) ? user.doubts : null);
   }

@@ -9,6 +9,7 @@ import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.rollout.Rollout.Kind;
 import io.github.serfhandler.cluster.rollout.Rollout.Member;
@@ -412,8 +413,8 @@ public final class RolloutCoordinator {
     }
     boolean isForFew = isQuestion && String.join("   ", step.expected()).length() <= MAX_NAMES;
     QueryRequest.Builder question =
-        QueryRequest.builder(BatchQuery.NAME)
-            .payload(payload)
+        Queries.Config.BATCH
+            .request(payload)
             .timeout(patience)
             .filterNodes(isForFew ? step.expected() : List.of());
     long begin = host.nanoTime();
@@ -430,10 +431,10 @@ public final class RolloutCoordinator {
     if (answer.text().startsWith(ConfigMessage.BUSY)) {
       return; // It has to finish something first; the next message asks again.
     }
-    try {
-      users.answered(node, BatchResponse.parse(answer.bytes()), begin, rollout);
-    } catch (RejectedException e) {
-      observer.foreign(node, answer);
-    }
+    Queries.Config.BATCH
+        .response(node, answer)
+        .ifPresentOrElse(
+            response -> users.answered(node, response, begin, rollout),
+            () -> observer.foreign(node, answer));
   }
 }

@@ -3,10 +3,10 @@ package io.github.serfhandler.cluster.status;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
-import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
@@ -190,7 +190,7 @@ public final class ReasonQueries implements AutoCloseable {
     return DownReasons.parse(
         new ClusterQuery(client, nodes)
             .notWaitingFor(serfOnly)
-            .only(QueryRequest.builder(DownReasons.QUERY), nodes)
+            .only(Queries.DOWN_REASONS.request(""), nodes)
             .answers());
   }
 

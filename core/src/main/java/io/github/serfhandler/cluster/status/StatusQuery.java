@@ -3,7 +3,6 @@ package io.github.serfhandler.cluster.status;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
@@ -11,12 +10,10 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.KnownNodes.Port;
+import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
-import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
-import io.github.serfhandler.config.RejectedException;
-import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.util.Connections;
 import java.net.InetSocketAddress;
@@ -93,7 +90,7 @@ public final class StatusQuery {
       expected.add(snapshot.self());
       asked.add(snapshot.self()); // It may hang.
     }
-    return ask(question("", QueryEnd.ANSWERS), expected, now);
+    return ask(Queries.STATUS.request("").end(QueryEnd.ANSWERS), expected, now);
   }
 
   /**
@@ -102,7 +99,8 @@ public final class StatusQuery {
    * restart before the silent nodes are asked again.
    */
   ClusterStatus askAsAgent(long now) {
-    return ask(question(snapshot.self(), QueryEnd.TIMEOUT), Set.copyOf(asked), now);
+    return ask(
+        Queries.STATUS.request(snapshot.self()).end(QueryEnd.TIMEOUT), Set.copyOf(asked), now);
   }
 
   /**
@@ -120,29 +118,18 @@ public final class StatusQuery {
           .forEach(problem -> troubled.add(problem.about()));
     }
     DependencyQuery question = new DependencyQuery(troubled, snapshot.self(), proof);
-    ConsumerReports uses = ConsumerReports.ask(nodes, status.users(), question.request().end(end));
+    ConsumerReports uses =
+        ConsumerReports.ask(nodes, status.users(), Queries.DEPENDENCIES.request(question).end(end));
     uses.disputed()
         .ifPresent(
             query -> {
               // What they find is in their next answers.
               ClusterQuery.Answers unused =
                   nodes.only(
-                      QueryRequest.builder(ReachabilityQuery.NAME)
-                          .payload(Payload.of(query.payload()))
-                          .timeout(CONNECTING)
-                          .end(end),
+                      Queries.REACHABILITY.request(query).timeout(CONNECTING).end(end),
                       status.users());
             });
     return uses;
-  }
-
-  /**
-   * Starts a question.
-   *
-   * @param asker the node whose resident agent asks; empty for a command
-   */
-  private static QueryRequest.Builder question(String asker, QueryEnd end) {
-    return QueryRequest.builder(NodeStatus.QUERY).payload(Payload.ofText(asker)).end(end);
   }
 
   private ClusterStatus ask(QueryRequest.Builder question, Set<String> expected, long now) {
@@ -179,15 +166,6 @@ public final class StatusQuery {
   }
 
   private void add(ClusterQuery.Answers found) {
-    found
-        .answers()
-        .forEach(
-            (node, answer) -> {
-              try {
-                answers.put(node, NodeStatus.parse(answer.bytes()));
-              } catch (JsonException | RejectedException e) {
-                return; // Another program answers there.
-              }
-            });
+    answers.putAll(found.decode(Queries.STATUS));
   }
 }

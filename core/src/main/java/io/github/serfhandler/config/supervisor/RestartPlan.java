@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RestartPlan {
   static final Duration ABSENCE = Duration.ofSeconds(30);
+
   /**
    * The debounce time. {@link io.github.serfhandler.util.RetrySchedule} does not apply here: it
    * runs work after every change, whereas a restart is cancelled when the values change back, and

@@ -6,9 +6,11 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryEvent;
+import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.status.NodeStatus;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
@@ -108,7 +110,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   private @Nullable Long stopTime;
 
   /** See {@link #answerQueries}. */
-  private volatile NodeQueries queries = NodeQueries.SILENT;
+  private final NodeQueries queries = new NodeQueries();
 
   /** The last user event with a script, which may change the role; null before the first. */
   private volatile @Nullable Delivery lastScript;
@@ -200,8 +202,15 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
       Supplier<byte[]> reasons,
       Function<String, byte[]> status,
       Function<QueryEvent, byte[]> reach) {
-    queries =
-        new NodeQueries((pass, query) -> pending(pass, query, pending), reasons, status, reach);
+    queries.register(
+        Queries.DRAIN_ACK,
+        (query, pass) -> {
+          String response = query.answer(pass.snapshot(), () -> pending(pass, query, pending));
+          return Payload.ofText(SafeText.shorten(response, DrainAckQuery.MAX_RESPONSE)).bytes();
+        });
+    queries.register(Queries.DOWN_REASONS, (none, pass) -> reasons.get());
+    queries.register(Queries.STATUS, (asker, pass) -> status.apply(asker));
+    queries.forward(reach, Queries.DEPENDENCIES, Queries.REACHABILITY, Queries.HANDLER_NODES);
   }
 
   private String pending(
@@ -246,7 +255,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   /** Adds a user event or a query to the queues of the handlers that want it. */
   void deliver(SerfEvent event, Delivery.Responder responder) {
     if (event instanceof QueryEvent query && NodeQueries.contains(query)) {
-      Payload answer = Payload.of(queries.answer(query, node.pass, log));
+      Payload answer = queries.answer(query, node.pass, log);
       if (!answer.isEmpty()) {
         responder.send(query, answer, "agent");
       }

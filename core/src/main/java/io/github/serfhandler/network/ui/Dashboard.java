@@ -80,7 +80,7 @@ public final class Dashboard implements AutoCloseable {
     this.showsContents = options.showsContents();
     this.configuration = configuration;
     this.api = api;
-    this.others = new OtherNodes(agent, System::nanoTime, log);
+    this.others = new OtherNodes(agent, System::nanoTime);
     this.state =
         new PageState(
             options.fleet(),

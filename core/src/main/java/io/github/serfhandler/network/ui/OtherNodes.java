@@ -9,21 +9,19 @@ import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.cluster.Queries;
+import io.github.serfhandler.cluster.QueryType;
 import io.github.serfhandler.cluster.status.NodeStatus;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.RolloutProgress.Place;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.legacy.LegacyStatusFormat;
-import io.github.serfhandler.config.publish.ConfigEvent;
 import io.github.serfhandler.json.JsonArray;
-import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -48,15 +46,13 @@ final class OtherNodes {
   private static final Duration TURNS_TIMEOUT = Duration.ofSeconds(2);
 
   private final Supplier<SerfClient> agent;
-  private final System.Logger log;
   private final LongSupplier nanoTime;
   private @Nullable JsonValue coordinates;
   private long coordinatesAt;
 
   /** Creates it with a function that returns a new connection, which is closed after use. */
-  OtherNodes(Supplier<SerfClient> agent, LongSupplier nanoTime, System.Logger log) {
+  OtherNodes(Supplier<SerfClient> agent, LongSupplier nanoTime) {
     this.agent = agent;
-    this.log = log;
     this.nanoTime = nanoTime;
   }
 
@@ -71,24 +67,15 @@ final class OtherNodes {
     Set<String> silent = ofProduct(snapshot, key.product());
     List<String> all = alive(snapshot);
     Map<String, ConfigStatus> answers = new TreeMap<>();
-    List<String> first = new ArrayList<>(); // They know only the first format.
     try (SerfClient client = agent.get()) {
       ClusterQuery nodes = new ClusterQuery(client, all);
-      nodes
-          .all(question(key.toString()), silent)
-          .answers()
-          .forEach(
-              (name, answer) -> {
-                if (LegacyStatusFormat.isRequested(answer.text())) {
-                  first.add(name);
-                } else {
-                  add(name, answer, answers);
-                }
-              });
-      nodes
-          .only(question(LegacyStatusFormat.question(key.toString())), first)
-          .answers()
-          .forEach((name, answer) -> add(name, answer, answers));
+      QueryType<String, ConfigStatus> type = Queries.Config.STATUS;
+      ClusterQuery.Answers found = nodes.all(type.request(key.toString()), silent);
+      answers.putAll(found.decode(type));
+      Map<String, Payload> older = new TreeMap<>(found.answers());
+      older.values().removeIf(answer -> !LegacyStatusFormat.isRequested(answer.text()));
+      String legacy = LegacyStatusFormat.question(key.toString());
+      answers.putAll(nodes.only(type.request(legacy), older.keySet()).decode(type));
     }
     silent.removeAll(answers.keySet());
     List<JsonArray> rows = new ArrayList<>();
@@ -118,16 +105,16 @@ final class OtherNodes {
     List<String> all = alive(snapshot);
     // To its end, or Serf logs an error. So it is short, and the page asks again for who is late.
     QueryRequest.Builder question =
-        QueryRequest.builder(NodeStatus.QUERY)
+        Queries.STATUS
+            .request("")
             .timeout(TURNS_TIMEOUT.multipliedBy(String.valueOf(all.size()).length()))
             .end(QueryEnd.TIMEOUT);
     List<JsonArray> rows = new ArrayList<>();
     try (SerfClient client = agent.get()) {
       new ClusterQuery(client, all)
           .only(question, ofProduct(snapshot, key.product()))
-          .answers()
-          .forEach(
-              (name, answer) -> place(name, answer, key).ifPresent(at -> rows.add(turn(name, at))));
+          .decode(Queries.STATUS)
+          .forEach((name, status) -> place(status, key).ifPresent(at -> rows.add(turn(name, at))));
     }
     return JsonArray.of(rows);
   }
@@ -137,18 +124,13 @@ final class OtherNodes {
         JsonValue.of(name), JsonValue.of(place.turn()), JsonValue.of(place.position()));
   }
 
-  private Optional<Place> place(String node, Payload answer, Key key) {
-    try {
-      return NodeStatus.parse(answer.bytes()).rollouts().stream()
-          .filter(rollout -> rollout.key().product().equals(key.product()))
-          // An answer may have no room for all keys; one that was taken back is there for a moment.
-          .min(Comparator.comparing(rollout -> !rollout.key().equals(key)))
-          .map(RolloutProgress::place)
-          .filter(place -> !place.equals(Place.UNKNOWN));
-    } catch (JsonException | RejectedException e) {
-      log.log(Level.DEBUG, "ignoring the answer of " + node + ": " + e.getMessage());
-      return Optional.empty();
-    }
+  private static Optional<Place> place(NodeStatus status, Key key) {
+    return status.rollouts().stream()
+        .filter(rollout -> rollout.key().product().equals(key.product()))
+        // An answer may have no room for all keys; one that was taken back is there for a moment.
+        .min(Comparator.comparing(rollout -> !rollout.key().equals(key)))
+        .map(RolloutProgress::place)
+        .filter(place -> !place.equals(Place.UNKNOWN));
   }
 
   /** Returns the alive nodes of a product. */
@@ -160,18 +142,6 @@ final class OtherNodes {
       }
     }
     return names;
-  }
-
-  private static QueryRequest.Builder question(String subject) {
-    return QueryRequest.builder(ConfigEvent.STATUS.wireName()).payload(Payload.ofText(subject));
-  }
-
-  private void add(String node, Payload answer, Map<String, ConfigStatus> answers) {
-    try {
-      answers.put(node, ConfigStatus.parse(answer.bytes()));
-    } catch (RejectedException e) {
-      log.log(Level.DEBUG, "ignoring the answer of " + node + ": " + e.getMessage());
-    }
   }
 
   private static String drift(KeyStatus status) {

@@ -10,14 +10,13 @@ import io.github.serfhandler.app.text.LineDiff;
 import io.github.serfhandler.app.text.NodeReasons;
 import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.client.Payload;
-import io.github.serfhandler.client.QueryRequest;
+import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.config.Preview;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.ConfigEvent;
 import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.json.JsonArray;
-import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -138,25 +137,24 @@ final class DryRun {
     Payload question = Payload.of(fits ? whole : ConfigMessage.ofPreview(update, signature, false));
     if (!asked.isEmpty()) {
       fleet
-          .query(QueryRequest.builder(name).payload(question), asked, /* isForAll= */ false)
+          .query(Queries.Config.PREVIEW.request(question), asked, /* isForAll= */ false)
           .answers()
-          .forEach((node, answer) -> results.put(node, result(answer, fits)));
+          .forEach((node, answer) -> results.put(node, result(node, answer, fits)));
     }
     return results;
   }
 
-  private static Result result(Payload answer, boolean isChecked) {
-    try {
-      Preview preview = Preview.parse(answer.bytes());
-      if (!preview.rejection().isEmpty()) {
-        return new Result(REJECTS, preview.rejection());
-      }
-      String effects = preview.effects().isEmpty() ? "nothing restarts" : preview.effects();
-      return isChecked
-          ? new Result("accepts", effects)
-          : new Result("unknown", "too long to ask its rules; " + effects);
-    } catch (JsonException e) {
+  private static Result result(String node, Payload answer, boolean isChecked) {
+    Preview preview = Queries.Config.PREVIEW.response(node, answer).orElse(null);
+    if (preview == null) {
       return new Result("unknown", "it answered: " + ProductNodes.firstLine(answer));
     }
+    if (!preview.rejection().isEmpty()) {
+      return new Result(REJECTS, preview.rejection());
+    }
+    String effects = preview.effects().isEmpty() ? "nothing restarts" : preview.effects();
+    return isChecked
+        ? new Result("accepts", effects)
+        : new Result("unknown", "too long to ask its rules; " + effects);
   }
 }

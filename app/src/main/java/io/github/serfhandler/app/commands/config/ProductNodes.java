@@ -19,6 +19,8 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.Queries;
+import io.github.serfhandler.cluster.QueryType;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.status.NodeStatus;
 import io.github.serfhandler.config.ConfigStatus;
@@ -30,14 +32,13 @@ import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.legacy.LegacyStatusFormat;
-import io.github.serfhandler.config.publish.ConfigEvent;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.SigningKey;
-import io.github.serfhandler.json.JsonException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -187,18 +188,11 @@ public final class ProductNodes {
    * @return empty if no node answers
    */
   Optional<List<RolloutProgress>> rollouts(Collection<String> nodes) {
-    List<RolloutProgress> all = new ArrayList<>();
-    boolean isKnown = false;
-    for (Map.Entry<String, Payload> answer :
-        query(QueryRequest.builder(NodeStatus.QUERY), nodes, false).answers().entrySet()) {
-      try {
-        all.addAll(NodeStatus.parse(answer.getValue().bytes()).rollouts());
-        isKnown = true;
-      } catch (JsonException | RejectedException e) {
-        warnIfForeign(answer.getKey(), firstLine(answer.getValue()));
-      }
-    }
-    return isKnown ? Optional.of(all) : Optional.empty();
+    ClusterQuery.Answers found = query(Queries.STATUS.request(""), nodes, false);
+    Collection<NodeStatus> statuses = decode(Queries.STATUS, found, new HashMap<>()).values();
+    return statuses.isEmpty()
+        ? Optional.empty()
+        : Optional.of(statuses.stream().flatMap(status -> status.rollouts().stream()).toList());
   }
 
   /** Returns the alive nodes. */
@@ -289,10 +283,10 @@ public final class ProductNodes {
 
   private Answers ask(
       String subject, Collection<String> expected, boolean isForAll, Duration timeout) {
-    SortedMap<String, ConfigStatus> statuses = new TreeMap<>(NaturalOrder.INSTANCE);
     SortedMap<String, String> errors = new TreeMap<>(NaturalOrder.INSTANCE);
-    ClusterQuery.Answers found = query(question(subject, timeout), expected, isForAll);
-    add(found, statuses, errors);
+    QueryType<String, ConfigStatus> type = Queries.Config.STATUS;
+    ClusterQuery.Answers found = query(type.request(subject).timeout(timeout), expected, isForAll);
+    SortedMap<String, ConfigStatus> statuses = decode(type, found, errors);
     SortedSet<String> first = names();
     errors.forEach(
         (node, error) -> {
@@ -306,8 +300,8 @@ public final class ProductNodes {
     hasFirstFormat = true;
     errors.keySet().removeAll(first);
     ClusterQuery.Answers others =
-        query(question(LegacyStatusFormat.question(subject), timeout), first, false);
-    add(others, statuses, errors);
+        query(type.request(LegacyStatusFormat.question(subject)).timeout(timeout), first, false);
+    statuses.putAll(decode(type, others, errors));
     SortedSet<String> silent = names();
     silent.addAll(found.silent());
     silent.addAll(others.silent());
@@ -318,25 +312,17 @@ public final class ProductNodes {
     return answers;
   }
 
-  private static QueryRequest.Builder question(String subject, Duration timeout) {
-    return QueryRequest.builder(ConfigEvent.STATUS.wireName())
-        .payload(Payload.ofText(subject))
-        .timeout(timeout);
-  }
-
-  private void add(
-      ClusterQuery.Answers found, Map<String, ConfigStatus> statuses, Map<String, String> errors) {
-    found
-        .answers()
-        .forEach(
-            (node, answer) -> {
-              try {
-                statuses.put(node, ConfigStatus.parse(answer.bytes()));
-              } catch (RejectedException e) {
-                errors.put(node, firstLine(answer));
-                warnIfForeign(node, firstLine(answer));
-              }
-            });
+  /** Returns the valid responses, and adds the first line of every other one to the errors. */
+  private <R> SortedMap<String, R> decode(
+      QueryType<?, R> type, ClusterQuery.Answers found, Map<String, String> errors) {
+    SortedMap<String, R> valid = found.decode(type);
+    for (Map.Entry<String, Payload> answer : found.answers().entrySet()) {
+      if (!valid.containsKey(answer.getKey())) {
+        errors.put(answer.getKey(), firstLine(answer.getValue()));
+        warnIfForeign(answer.getKey(), firstLine(answer.getValue()));
+      }
+    }
+    return valid;
   }
 
   /**
@@ -373,14 +359,10 @@ public final class ProductNodes {
    * knows no question but that about its configuration.
    */
   public Set<String> withFirstVersion(Collection<String> nodes, String product) {
-    Set<String> first = new HashSet<>();
-    for (Map.Entry<String, Payload> answer :
-        query(question(product, Duration.ofSeconds(1)), nodes, false).answers().entrySet()) {
-      if (LegacyStatusFormat.isRequested(answer.getValue().text())) {
-        first.add(answer.getKey());
-      }
-    }
-    return first;
+    var request = Queries.Config.STATUS.request(product).timeout(Duration.ofSeconds(1));
+    Map<String, Payload> older = new HashMap<>(query(request, nodes, false).answers());
+    older.values().removeIf(answer -> !LegacyStatusFormat.isRequested(answer.text()));
+    return older.keySet();
   }
 
   /** Returns the nodes of {@link #runsNone}. */

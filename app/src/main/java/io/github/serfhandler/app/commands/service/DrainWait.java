@@ -12,12 +12,11 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
-import io.github.serfhandler.client.Payload;
-import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.ConsumerVerdict;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
@@ -264,7 +263,7 @@ public final class DrainWait {
           ConsumerReports.ask(
               new ClusterQuery(client, answering),
               answering,
-              DependencyQuery.about(names).request());
+              Queries.DEPENDENCIES.request(DependencyQuery.about(names)));
     } catch (SerfException e) {
       return ""; // Nothing is known.
     }
@@ -394,10 +393,7 @@ public final class DrainWait {
 
   private void ask(ProductNodes fleet, DrainAckQuery query, Set<String> expected) {
     fleet
-        .query(
-            QueryRequest.builder(DrainAckQuery.NAME).payload(Payload.of(query.payload())),
-            expected,
-            /* isForAll= */ true)
+        .query(Queries.DRAIN_ACK.request(query), expected, /* isForAll= */ true)
         .answers()
         .forEach(
             (node, answer) -> {
