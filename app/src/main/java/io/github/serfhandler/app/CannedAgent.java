@@ -2,13 +2,13 @@ package io.github.serfhandler.app;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.github.serfhandler.client.internal.msgpack.MsgpackWriter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -66,8 +66,8 @@ final class CannedAgent extends Thread {
         int sequence = 0;
         for (int count = in.read(request); count > 0; count = in.read(request)) {
           sequence++;
-          String reply = reply(new String(request, 0, count, ISO_8859_1), sequence);
-          socket.getOutputStream().write(reply.getBytes(ISO_8859_1));
+          reply(new String(request, 0, count, ISO_8859_1), sequence)
+              .writeTo(socket.getOutputStream());
         }
       } catch (IOException e) {
         // The client has disconnected.
@@ -75,30 +75,33 @@ final class CannedAgent extends Thread {
     }
   }
 
-  private String reply(String request, int sequence) {
-    String head = packed(Map.of("Error", "", "Seq", sequence));
+  private MsgpackWriter reply(String request, int sequence) {
+    MsgpackWriter out = header(new MsgpackWriter(), sequence);
     if (request.contains("members")) {
       if (readsLeft.decrementAndGet() == 0) {
         new Thread(() -> System.exit(0)).start(); // This one still has to answer.
       }
-      return head + packed(Map.of("Members", List.of(member(0), member(1), member(2))));
-    }
-    if (request.contains("query")) {
+      out.map(1).string("Members").array(3);
+      for (int number = 0; number < 3; number++) {
+        member(out, number);
+      }
+    } else if (request.contains("query")) {
       // A record of its own, which repeats the header.
-      return head + head + packed(Map.of("Type", "done", "From", ""));
+      header(out, sequence).strings(Map.of("Type", "done", "From", ""));
+    } else if (request.contains("stats")) {
+      out.map(3).string("agent").strings(Map.of("name", "node0"));
+      out.string("serf")
+          .strings(Map.of("members", "3", "failed", "0", "left", "0", "member_time", "3"));
+      out.string("tags").strings(Map.of("role", "web"));
     }
-    if (request.contains("stats")) {
-      Map<String, String> serf =
-          Map.of("members", "3", "failed", "0", "left", "0", "member_time", "3");
-      return head
-          + packed(
-              Map.of(
-                  "agent", Map.of("name", "node0"), "serf", serf, "tags", Map.of("role", "web")));
-    }
-    return head;
+    return out;
   }
 
-  private static Map<String, Object> member(int number) {
+  private static MsgpackWriter header(MsgpackWriter out, int sequence) {
+    return out.map(2).string("Error").string("").string("Seq").unsigned(sequence);
+  }
+
+  private static void member(MsgpackWriter out, int number) {
     Map<String, String> tags =
         Map.of(
             "role", "web:mysql",
@@ -107,30 +110,7 @@ final class CannedAgent extends Thread {
             "p.web.service_port", "80",
             "svc", "p/mysql:3306");
     byte[] address = {127, 0, 0, (byte) (1 + number)};
-    return Map.of(
-        "Name", "node" + number, "Addr", address, "Port", 7946, "Tags", tags, "Status", "alive");
-  }
-
-  /** Returns a value in MessagePack, with one character for each byte. */
-  private static String packed(Object value) {
-    StringBuilder out = new StringBuilder();
-    if (value instanceof Map<?, ?> map) {
-      out.append((char) (0x80 | map.size()));
-      for (Map.Entry<?, ?> member : map.entrySet()) {
-        out.append(packed(member.getKey())).append(packed(member.getValue()));
-      }
-    } else if (value instanceof List<?> list) {
-      out.append((char) (0x90 | list.size()));
-      for (Object element : list) {
-        out.append(packed(element));
-      }
-    } else if (value instanceof Integer number) {
-      out.append('\u00cd').append((char) (number >> 8)).append((char) (number & 0xff));
-    } else if (value instanceof byte[] bytes) {
-      out.append('\u00c4').append((char) bytes.length).append(new String(bytes, ISO_8859_1));
-    } else {
-      out.append((char) (0xa0 | value.toString().length())).append(value);
-    }
-    return out.toString();
+    out.map(5).string("Name").string("node" + number).string("Addr").binary(address);
+    out.string("Port").unsigned(7946).string("Tags").strings(tags).string("Status").string("alive");
   }
 }

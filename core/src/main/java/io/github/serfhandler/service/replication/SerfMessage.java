@@ -3,7 +3,7 @@ package io.github.serfhandler.service.replication;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.client.UserEvent;
-import java.io.ByteArrayOutputStream;
+import io.github.serfhandler.client.internal.msgpack.MsgpackWriter;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
@@ -59,34 +59,20 @@ final class SerfMessage {
    * @param time a Lamport time
    */
   static byte[] query(String name, byte[] payload, long time) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream(payload.length + 80);
-    out.write(QUERY);
-    out.write(0x80 | 5); // A map.
-    text(out, "LTime");
-    number(out, time);
-    text(out, "ID");
-    number(out, RANDOM.nextInt() & 0xffffffffL);
-    text(out, "Flags");
-    out.write(NO_BROADCAST);
-    text(out, "Name");
-    text(out, name);
-    text(out, "Payload");
-    bytes(out, payload);
-    return out.toByteArray();
+    MsgpackWriter out = start(QUERY, 5);
+    out.string("LTime").uint64(time);
+    out.string("ID").uint64(RANDOM.nextInt() & 0xffffffffL);
+    out.string("Flags").unsigned(NO_BROADCAST);
+    out.string("Name").oldRaw(name.getBytes(UTF_8));
+    return out.string("Payload").oldRaw(payload).toByteArray();
   }
 
   /** Returns a user event as its sender has broadcast it. */
   static byte[] userEvent(UserEvent event) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream(event.payload().size() + 80);
-    out.write(USER_EVENT);
-    out.write(0x80 | 3); // A map.
-    text(out, "LTime");
-    number(out, event.ltime());
-    text(out, "Name");
-    text(out, event.name());
-    text(out, "Payload");
-    bytes(out, event.payload().bytes());
-    return out.toByteArray();
+    MsgpackWriter out = start(USER_EVENT, 3);
+    out.string("LTime").uint64(event.ltime());
+    out.string("Name").oldRaw(event.name().getBytes(UTF_8));
+    return out.string("Payload").oldRaw(event.payload().bytes()).toByteArray();
   }
 
   /**
@@ -102,23 +88,19 @@ final class SerfMessage {
 
   /** Returns what a connection carries instead, for a message of any length. */
   static byte[] stream(byte[] message, byte[] key) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream(message.length + 32);
-    out.write(USER_MESSAGE);
-    out.write(0x80 | 1);
-    text(out, "UserMsgLen");
-    number(out, message.length);
-    out.writeBytes(message);
-    return framed(out.toByteArray(), key);
+    byte[] head = start(USER_MESSAGE, 1).string("UserMsgLen").uint64(message.length).toByteArray();
+    return framed(
+        ByteBuffer.allocate(head.length + message.length).put(head).put(message).array(), key);
   }
 
   /** Returns memberlist's ping for a connection. The agent responds under its primary key. */
   static byte[] ping(byte[] key) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    out.write(PING);
-    out.write(0x80 | 1);
-    text(out, "SeqNo");
-    out.write(0);
-    return framed(out.toByteArray(), key);
+    return framed(start(PING, 1).string("SeqNo").unsigned(0).toByteArray(), key);
+  }
+
+  /** Starts a message with its type, which takes one byte, and the head of its map. */
+  private static MsgpackWriter start(int type, int fields) {
+    return new MsgpackWriter(Integer.MAX_VALUE).unsigned(type).map(fields);
   }
 
   private static byte[] framed(byte[] content, byte[] key) {
@@ -140,11 +122,7 @@ final class SerfMessage {
       return false;
     }
     try {
-      Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-      cipher.init(
-          Cipher.DECRYPT_MODE,
-          new SecretKeySpec(key, "AES"),
-          new GCMParameterSpec(TAG * Byte.SIZE, stream, nonce, NONCE));
+      Cipher cipher = cipher(Cipher.DECRYPT_MODE, key, stream, nonce);
       cipher.updateAAD(stream, 0, STREAM_HEADER);
       byte[] unused = cipher.doFinal(stream, nonce + NONCE, stream.length - nonce - NONCE);
       return true;
@@ -159,11 +137,7 @@ final class SerfMessage {
     byte[] nonce = new byte[NONCE];
     RANDOM.nextBytes(nonce);
     try {
-      Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-      cipher.init(
-          Cipher.ENCRYPT_MODE,
-          new SecretKeySpec(key, "AES"),
-          new GCMParameterSpec(TAG * Byte.SIZE, nonce));
+      Cipher cipher = cipher(Cipher.ENCRYPT_MODE, key, nonce, 0);
       cipher.updateAAD(authenticated);
       byte[] sealed = cipher.doFinal(message);
       return ByteBuffer.allocate(1 + NONCE + sealed.length)
@@ -176,26 +150,11 @@ final class SerfMessage {
     }
   }
 
-  private static void text(ByteArrayOutputStream out, String text) {
-    bytes(out, text.getBytes(UTF_8));
-  }
-
-  private static void bytes(ByteArrayOutputStream out, byte[] bytes) {
-    if (bytes.length < 32) {
-      out.write(0xa0 | bytes.length);
-    } else if (bytes.length < 1 << 16) {
-      out.write(0xda);
-      out.write(bytes.length >> 8);
-      out.write(bytes.length);
-    } else {
-      out.write(0xdb);
-      out.writeBytes(ByteBuffer.allocate(4).putInt(bytes.length).array());
-    }
-    out.writeBytes(bytes);
-  }
-
-  private static void number(ByteArrayOutputStream out, long number) {
-    out.write(0xcf);
-    out.writeBytes(ByteBuffer.allocate(8).putLong(number).array());
+  private static Cipher cipher(int mode, byte[] key, byte[] nonce, int offset)
+      throws GeneralSecurityException {
+    Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+    GCMParameterSpec parameters = new GCMParameterSpec(TAG * Byte.SIZE, nonce, offset, NONCE);
+    cipher.init(mode, new SecretKeySpec(key, "AES"), parameters);
+    return cipher;
   }
 }

@@ -18,8 +18,22 @@ public final class MsgpackWriter {
   /** The maximum size of a request. */
   public static final int MAX_BYTES = 64 * 1024;
 
+  private final int maxBytes;
   private byte[] buffer = new byte[512];
   private int size;
+
+  public MsgpackWriter() {
+    this(MAX_BYTES);
+  }
+
+  /** Creates a writer with another size limit. Maps, lists and typed strings stay below 64 KiB. */
+  public MsgpackWriter(int maxBytes) {
+    this.maxBytes = maxBytes;
+  }
+
+  public byte[] toByteArray() {
+    return Arrays.copyOf(buffer, size);
+  }
 
   /** Removes all content. */
   public void reset() {
@@ -82,6 +96,17 @@ public final class MsgpackWriter {
     return raw(bytes);
   }
 
+  /** Writes bytes in the old format of MessagePack, which has neither "str 8" nor binary types. */
+  public MsgpackWriter oldRaw(byte[] bytes) {
+    int length = bytes.length;
+    return (length < 1 << 16 ? head(length, FIXSTR, 32, STR16) : big(STR32, length, 4)).raw(bytes);
+  }
+
+  /** Writes an unsigned integer in nine bytes, so that the size does not depend on the value. */
+  public MsgpackWriter uint64(long value) {
+    return big(UINT64, value, 8);
+  }
+
   /** Writes an integer from 0 to 2^64-1; above 2^63-1 as the negative long with the same bits. */
   public MsgpackWriter unsigned(long value) {
     if (value < 0 || value >= 1L << 32) {
@@ -125,13 +150,13 @@ public final class MsgpackWriter {
 
   private void room(int more) {
     long needed = (long) size + more;
-    if (needed > MAX_BYTES) {
+    if (needed > maxBytes) {
       throw new IllegalArgumentException(
-          "the request takes more than " + MAX_BYTES + " bytes; nothing was sent");
+          "the request takes more than " + maxBytes + " bytes; nothing was sent");
     }
     if (needed > buffer.length) {
       buffer =
-          Arrays.copyOf(buffer, (int) Math.min(MAX_BYTES, Math.max(needed, 2L * buffer.length)));
+          Arrays.copyOf(buffer, (int) Math.min(maxBytes, Math.max(needed, 2L * buffer.length)));
     }
   }
 }

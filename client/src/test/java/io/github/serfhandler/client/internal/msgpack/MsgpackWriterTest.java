@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.serfhandler.testkit.MsgpackValues;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.HexFormat;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class MsgpackWriterTest {
@@ -21,6 +23,22 @@ class MsgpackWriterTest {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     writer.string("0123456789").writeTo(out);
     assertThat(out.size()).isEqualTo(11);
+  }
+
+  @Test
+  void writesTheOldFormatAtEachLengthBoundary() {
+    Map.of(31, "bf", 32, "da0020", 65_535, "daffff", 65_536, "db00010000")
+        .forEach(
+            (length, head) ->
+                assertThat(new MsgpackWriter(1 << 17).oldRaw(new byte[length]).toByteArray())
+                    .startsWith(HexFormat.of().parseHex(head))
+                    .hasSize(head.length() / 2 + length));
+  }
+
+  @Test
+  void writesSmallIntegersInFixedWidth() {
+    assertThat(new MsgpackWriter().uint64(7).toByteArray())
+        .isEqualTo(HexFormat.of().parseHex("cf0000000000000007"));
   }
 
   @Test
