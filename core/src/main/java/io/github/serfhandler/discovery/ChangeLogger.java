@@ -7,7 +7,7 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -101,7 +101,9 @@ public final class ChangeLogger implements SnapshotListener {
     String known = explanation.get();
     String text = known.isEmpty() ? String.valueOf(reason.getMessage()) : known;
     agentProblems =
-        List.of(Problem.critical(Kind.AGENT, "the Serf agent does not answer").because(text));
+        List.of(
+            Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not answer")
+                .because(text));
     // A restart of the agent gives several reasons. Each is logged once.
     if (!wasReachable && text.equals(lastError)) {
       log.log(Level.DEBUG, text);
@@ -190,7 +192,9 @@ public final class ChangeLogger implements SnapshotListener {
     String text = count == 1 ? "a file is out of date" : count + " files are out of date";
     return failures.isEmpty()
         ? List.of()
-        : List.of(Problem.critical(Kind.FILE, text).because(Names.of(failures, "; ", MAX_SHOWN)));
+        : List.of(
+            Problem.critical(ProblemCode.FILE_OUTDATED, text)
+                .because(Names.of(failures, "; ", MAX_SHOWN)));
   }
 
   /** Writes the state if it has changed, at most once a second. */

@@ -11,7 +11,7 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -81,7 +81,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   /** The machine at the address {@code theirs} claims the name of the one at {@code mine}. */
   private record Conflict(String name, String mine, String theirs) {
     Problem problem() {
-      return Problem.critical(Kind.NODE, "two machines have the name " + name)
+      return Problem.critical(ProblemCode.NODE_NAME_CONFLICT, "two machines have the name " + name)
           .because(
               "Serf runs at %s and at %s, where it ends again and again".formatted(mine, theirs))
           .fix(

@@ -3,7 +3,8 @@ package io.github.serfhandler.files;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.util.Incident;
+import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.ProblemCode;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -70,7 +71,10 @@ public final class StateFile {
       return bytes.isPresent() ? parser.apply(JsonValue.parse(bytes.get())) : missing;
     } catch (StoreException | JsonException | IllegalArgumentException | DateTimeException e) {
       String summary = "ignoring the saved state in " + file;
-      log.log(Level.WARNING, Incident.fallback(summary, summary + ": " + e.getMessage()));
+      log.log(
+          Level.WARNING,
+          Incident.fallback(
+              ProblemCode.STATE_FILE_DAMAGED, summary, summary + ": " + e.getMessage()));
       return missing;
     }
   }

@@ -3,6 +3,7 @@ package io.github.serfhandler.files;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.problem.ProblemCode;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -29,7 +30,7 @@ public record Unreached(String service, SortedMap<String, String> reasons, boole
     return !isRejected
         ? Stream.empty()
         : Stream.of(
-            Problem.warning(Kind.SERVICE, "HAProxy cannot check " + service)
+            Problem.warning(ProblemCode.HAPROXY_CANNOT_CHECK, "HAProxy cannot check " + service)
                 .because(
                     reasons.firstKey()
                         + ": "

@@ -15,6 +15,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Connections;
@@ -286,7 +287,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   private static Problem problem(String text) {
-    return Problem.critical(Problem.Kind.FILE, text);
+    return Problem.critical(ProblemCode.HAPROXY_SERVER_UNUSED, text);
   }
 
   /** Returns whether the hash that HAProxy was started with is the one in the present file. */

@@ -16,7 +16,7 @@ import java.util.TreeSet;
  * Something that is wrong. Immutable.
  *
  * <pre>{@code
- * Problem.critical(Kind.FILE, "haproxy.cfg is out of date")
+ * Problem.critical(ProblemCode.FILE_REJECTED, "haproxy.cfg is out of date")
  *     .because("its check rejects it: unknown keyword 'foo'")
  *     .fix("correct the template")
  *     .naming("haproxy.cfg")
@@ -31,6 +31,7 @@ import java.util.TreeSet;
  * @param about the name of the service, node, key or file; may be empty
  * @param nodes where it is; empty if it is a matter of the whole cluster
  * @param since when it was found, in milliseconds since 1970; 0 if that is not known
+ * @param code the stable name by which programs recognise the problem
  */
 public record Problem(
     Severity severity,
@@ -40,7 +41,8 @@ public record Problem(
     String remedy,
     String about,
     List<String> nodes,
-    long since) {
+    long since,
+    ProblemCode code) {
 
   /** How much a problem matters; the worst first. */
   public enum Severity {
@@ -90,17 +92,45 @@ public record Problem(
     nodes = List.copyOf(nodes);
   }
 
-  /** Creates a problem without a reason and a remedy. */
+  /** Creates a problem with the code {@link ProblemCode#OTHER}. */
+  public Problem(
+      Severity severity,
+      Kind kind,
+      String text,
+      String reason,
+      String remedy,
+      String about,
+      List<String> nodes,
+      long since) {
+    this(severity, kind, text, reason, remedy, about, nodes, since, ProblemCode.OTHER);
+  }
+
+  /** Creates a problem of the code's kind, without a reason and a remedy. */
+  public static Problem of(Severity severity, ProblemCode code, String text) {
+    return new Problem(severity, code.kind(), text, "", "", "", List.of(), 0, code);
+  }
+
+  /** Creates a problem with the code {@link ProblemCode#OTHER}, for use outside serf-handler. */
   public static Problem of(Severity severity, Kind kind, String text) {
     return new Problem(severity, kind, text, "", "", "", List.of(), 0);
   }
 
   /** Creates a problem because of which something does not work. */
+  public static Problem critical(ProblemCode code, String text) {
+    return of(Severity.CRITICAL, code, text);
+  }
+
+  /** Creates a critical problem with the code {@link ProblemCode#OTHER}. */
   public static Problem critical(Kind kind, String text) {
     return of(Severity.CRITICAL, kind, text);
   }
 
   /** Creates a problem with which it still works. */
+  public static Problem warning(ProblemCode code, String text) {
+    return of(Severity.WARNING, code, text);
+  }
+
+  /** Creates a warning with the code {@link ProblemCode#OTHER}. */
   public static Problem warning(Kind kind, String text) {
     return of(Severity.WARNING, kind, text);
   }
@@ -112,27 +142,28 @@ public record Problem(
 
   /** Returns the same with this reason. */
   public Problem because(String why) {
-    return new Problem(severity, kind, text, why, remedy, about, nodes, since);
+    return new Problem(severity, kind, text, why, remedy, about, nodes, since, code);
   }
 
   /** Returns the same with this remedy. */
   public Problem fix(String what) {
-    return new Problem(severity, kind, text, reason, what, about, nodes, since);
+    return new Problem(severity, kind, text, reason, what, about, nodes, since, code);
   }
 
   /** Returns the same about a service, node, key or file with this name. */
   public Problem naming(String name) {
-    return new Problem(severity, kind, text, reason, remedy, name, nodes, since);
+    return new Problem(severity, kind, text, reason, remedy, name, nodes, since, code);
   }
 
   /** Returns the same on these nodes. */
   public Problem on(Collection<String> names) {
-    return new Problem(severity, kind, text, reason, remedy, about, List.copyOf(names), since);
+    return new Problem(
+        severity, kind, text, reason, remedy, about, List.copyOf(names), since, code);
   }
 
   /** Returns the same, found at this time in milliseconds since 1970. */
   public Problem found(long time) {
-    return new Problem(severity, kind, text, reason, remedy, about, nodes, time);
+    return new Problem(severity, kind, text, reason, remedy, about, nodes, time, code);
   }
 
   /** Returns what stays the same while numbers, reasons and nodes change. */
@@ -147,6 +178,7 @@ public record Problem(
 
   /** Returns what is equal for problems that say the same of different nodes. */
   Problem statement() {
+    // The code is left out, because older nodes report the same problem without it.
     return new Problem(severity, kind, text, reason, remedy, about, List.of(), 0);
   }
 
@@ -155,7 +187,7 @@ public record Problem(
     TreeSet<String> all = new TreeSet<>(nodes);
     all.addAll(other.nodes);
     boolean isOther = since == 0 || (other.since > 0 && other.since < since);
-    return on(all).found(isOther ? other.since : since);
+    return (code == ProblemCode.OTHER ? other : this).on(all).found(isOther ? other.since : since);
   }
 
   /** Returns the object that {@link #parse} reads. */
@@ -163,6 +195,7 @@ public record Problem(
     return JsonObject.builder()
         .put("severity", severity.word())
         .put("kind", kind.word())
+        .put("code", code.word())
         .put("problem", text)
         .put("reason", reason)
         .put("remedy", remedy)
@@ -191,7 +224,8 @@ public record Problem(
         json.required("remedy").asText(),
         json.required("about").asText(),
         nodes,
-        since.isEmpty() ? 0 : Instant.parse(since).toEpochMilli());
+        since.isEmpty() ? 0 : Instant.parse(since).toEpochMilli(),
+        json.member("code").map(word -> ProblemCode.of(word.asText())).orElse(ProblemCode.OTHER));
   }
 
   /** Returns one line: where, what, why and what to do. */

@@ -1,9 +1,7 @@
 package io.github.serfhandler.problem;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
-import io.github.serfhandler.util.Incident;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,13 +35,14 @@ public final class RecentIncidents {
   public synchronized void add(Incident incident) {
     expire();
     Severity severity = incident.isLoss() ? Severity.WARNING : Severity.NOTE;
-    Problem problem = problem(severity, incident.summary());
+    Problem problem = problem(severity, incident.code(), incident.summary());
     boolean hasRoom = occurred.size() < MAX_SUMMARIES || occurred.containsKey(problem);
-    occurred.put(hasRoom ? problem : problem(severity, MORE), nanoTime.getAsLong());
+    Problem shown = hasRoom ? problem : problem(severity, ProblemCode.MORE_INCIDENTS, MORE);
+    occurred.put(shown, nanoTime.getAsLong());
   }
 
-  private static Problem problem(Severity severity, String summary) {
-    return Problem.of(severity, Kind.MACHINE, summary)
+  private static Problem problem(Severity severity, ProblemCode code, String summary) {
+    return Problem.of(severity, code, summary)
         .because("this happened within the last " + SHOWN_FOR.toMinutes() + " minutes")
         .fix("find the cause in the log of serf-handler on that node");
   }

@@ -1,11 +1,11 @@
 package io.github.serfhandler.util;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +30,7 @@ public final class SharedThreads {
 
   private final String name;
   private final System.Logger log;
+  private final Consumer<OutOfMemoryError> onThreadLimit;
 
   @GuardedBy("this")
   private final List<Job> jobs = new ArrayList<>();
@@ -86,10 +87,12 @@ public final class SharedThreads {
    *
    * @param name that of its threads; during a step, the name of the worker follows
    * @param log receives unexpected exceptions, after which the task runs again
+   * @param onThreadLimit called when a thread cannot be started, once until one starts again
    */
-  public SharedThreads(String name, System.Logger log) {
+  public SharedThreads(String name, System.Logger log, Consumer<OutOfMemoryError> onThreadLimit) {
     this.name = name;
     this.log = log;
+    this.onThreadLimit = onThreadLimit;
   }
 
   /** Adds a worker that has no thread of its own, before the {@link #start}. */
@@ -189,12 +192,7 @@ public final class SharedThreads {
       lacksThreads = false;
     } catch (OutOfMemoryError e) { // Also if the process may have no more threads.
       if (!lacksThreads) {
-        log.log(
-            Level.WARNING,
-            Incident.fallback(
-                "cannot start another thread for " + name,
-                "cannot start another thread for %s, so slow ones delay the others: %s; raise the limit of processes"
-                    .formatted(name, e.getMessage())));
+        onThreadLimit.accept(e);
       }
       lacksThreads = true;
     }

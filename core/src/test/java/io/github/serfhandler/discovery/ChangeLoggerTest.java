@@ -12,6 +12,8 @@ import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.JsonRenderer;
 import io.github.serfhandler.render.YamlRenderer;
 import io.github.serfhandler.testing.RecordingLog;
@@ -160,6 +162,7 @@ class ChangeLoggerTest {
       assertThat(status("lastError")).isEqualTo("\"connection refused\"");
       assertThat(status("agentLosses")).isEqualTo(i + "");
       assertThat(logger.problems().get(0))
+          .returns(ProblemCode.SERF_UNAVAILABLE, Problem::code)
           .hasToString("the Serf agent does not answer: connection refused");
     }
   }
@@ -229,6 +232,7 @@ class ChangeLoggerTest {
     assertThat(status("failures")).contains("services.json");
     assertThat(logger.problems())
         .singleElement()
+        .returns(ProblemCode.FILE_OUTDATED, Problem::code)
         .satisfies(one -> assertThat(one.text()).isEqualTo("a file is out of date"))
         .satisfies(one -> assertThat(one.reason()).contains("services.json"));
 

@@ -11,6 +11,7 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.client.SerfConnectionException;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeStream;
 import io.github.serfhandler.testkit.Records;
@@ -77,6 +78,7 @@ class NameConflictTest {
           .singleElement()
           .satisfies(
               problem -> {
+                assertThat(problem.code()).isEqualTo(ProblemCode.NODE_NAME_CONFLICT);
                 assertThat(problem.text()).isEqualTo("two machines have the name web1");
                 assertThat(problem.reason()).contains("10.0.0.9:7946", "10.0.0.2:7946");
               });

@@ -1,6 +1,7 @@
 package io.github.serfhandler.problem;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem.Kind;
@@ -13,11 +14,13 @@ import org.junit.jupiter.api.Test;
 
 class ProblemListTest {
   private static final Problem OLD_FILE =
-      Problem.critical(Kind.FILE, "haproxy.cfg is out of date").because("unknown keyword");
+      Problem.critical(ProblemCode.FILE_REJECTED, "haproxy.cfg is out of date")
+          .because("unknown keyword");
   private static final Problem TAGS =
       Problem.warning(Kind.TAGS, "invalid tags").fix("correct them");
   private static final Problem DOWN =
-      Problem.critical(Kind.SERVICE, "1 of 3 instances of shop/web is down").naming("shop/web");
+      Problem.critical(ProblemCode.INSTANCE_UNHEALTHY, "1 of 3 instances of shop/web is down")
+          .naming("shop/web");
 
   private final ManualClock clock = ManualClock.create();
   private final ProblemList list = new ProblemList(clock);
@@ -58,7 +61,8 @@ class ProblemListTest {
     own = List.of(DOWN);
     assertThat(list.look("web1")).extracting(Problem::since).containsExactly(found);
     clock.advance(Duration.ofMinutes(1));
-    Problem more = Problem.critical(Kind.SERVICE, "2 of 3 are down").naming("shop/web");
+    Problem more =
+        Problem.critical(ProblemCode.INSTANCE_UNHEALTHY, "2 of 3 are down").naming("shop/web");
     own = List.of(more);
     assertThat(list.look("web1")).extracting(Problem::since).containsExactly(found);
 
@@ -121,5 +125,30 @@ class ProblemListTest {
     assertThat(late.found().values()).as("what it passes on").containsExactly(clock.millis());
     others = List.of(DOWN.on(List.of("web3")));
     assertThat(late.look("lb1")).extracting(Problem::since).containsExactly(clock.millis());
+  }
+
+  @Test
+  void mergesAProblemWithTheSameOneFromANodeThatSendsNoCode() {
+    Problem withoutCode = Problem.critical(Kind.FILE, OLD_FILE.text()).because(OLD_FILE.reason());
+    assertThat(withoutCode.identity()).isEqualTo(OLD_FILE.identity());
+    assertThat(withoutCode.key()).isEqualTo(OLD_FILE.key());
+    for (List<Problem> pair :
+        List.of(List.of(OLD_FILE, withoutCode), List.of(withoutCode, OLD_FILE))) {
+      own = List.of(pair.get(0));
+      others = List.of(pair.get(1).on(List.of("web2")));
+      assertThat(list.look("web1")).containsExactly(OLD_FILE.on(List.of("web1", "web2")));
+      assertThat(list.lastOwn()).hasSize(1);
+    }
+  }
+
+  @Test
+  void readsStatusFilesOfOlderAndNewerReleases() {
+    String file = ProblemList.json(List.of(OLD_FILE)).build().compact();
+    for (String code : List.of("", "\"code\":\"not_invented_yet\",")) {
+      assertThat(
+              ProblemList.parse(JsonValue.parse(file.replace("\"code\":\"file_rejected\",", code))))
+          .extracting(Problem::code, Problem::kind, Problem::text)
+          .containsExactly(tuple(ProblemCode.OTHER, Kind.FILE, OLD_FILE.text()));
+    }
   }
 }

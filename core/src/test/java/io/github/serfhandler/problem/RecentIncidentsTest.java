@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.github.serfhandler.problem.Problem.Severity;
-import io.github.serfhandler.util.Incident;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -18,19 +17,21 @@ class RecentIncidentsTest {
 
   @Test
   void showsALossAsAWarningAndAFallbackAsANote() {
-    incidents.add(Incident.loss("lost", "password=secret"));
-    incidents.add(Incident.fallback("rebuilt", "password=secret"));
+    incidents.add(Incident.loss(ProblemCode.EVENTS_LOST, "lost", "password=secret"));
+    incidents.add(Incident.fallback(ProblemCode.STATE_FILE_DAMAGED, "rebuilt", "password=secret"));
     assertThat(incidents.problems())
-        .extracting(Problem::severity, Problem::text)
-        .containsExactly(tuple(Severity.WARNING, "lost"), tuple(Severity.NOTE, "rebuilt"));
+        .extracting(Problem::severity, Problem::code, Problem::text)
+        .containsExactly(
+            tuple(Severity.WARNING, ProblemCode.EVENTS_LOST, "lost"),
+            tuple(Severity.NOTE, ProblemCode.STATE_FILE_DAMAGED, "rebuilt"));
     assertThat(incidents.problems().toString()).doesNotContain("secret");
   }
 
   @Test
   void showsAnIncidentUntilTenMinutesAfterItsLastOccurrence() {
-    incidents.add(Incident.loss("lost", "first"));
+    incidents.add(Incident.loss(ProblemCode.EVENTS_LOST, "lost", "first"));
     passMinutes(9);
-    incidents.add(Incident.loss("lost", "second"));
+    incidents.add(Incident.loss(ProblemCode.EVENTS_LOST, "lost", "second"));
     passMinutes(9);
     assertThat(incidents.problems()).hasSize(1);
     passMinutes(1);
@@ -40,11 +41,13 @@ class RecentIncidentsTest {
   @Test
   void keepsALossVisibleBehindManyOtherIncidents() {
     for (int i = 0; i < 1000; i++) {
-      incidents.add(Incident.fallback("rebuilt " + i, ""));
+      incidents.add(Incident.fallback(ProblemCode.STATE_FILE_DAMAGED, "rebuilt " + i, ""));
     }
-    incidents.add(Incident.loss("lost", ""));
+    incidents.add(Incident.loss(ProblemCode.EVENTS_LOST, "lost", ""));
     assertThat(incidents.problems())
         .hasSize(RecentIncidents.MAX_SUMMARIES + 2)
-        .anyMatch(problem -> problem.severity() == Severity.WARNING);
+        .filteredOn(problem -> problem.severity() == Severity.WARNING)
+        .extracting(Problem::code)
+        .containsExactly(ProblemCode.MORE_INCIDENTS);
   }
 }

@@ -21,7 +21,7 @@ class SharedThreadsTest {
   private static final String NAME = "shared-in-test";
 
   private final RecordingLog log = new RecordingLog();
-  private final SharedThreads threads = new SharedThreads(NAME, log);
+  private final SharedThreads threads = new SharedThreads(NAME, log, e -> {});
 
   private static long alive() {
     return Thread.getAllStackTraces().keySet().stream()

@@ -28,8 +28,9 @@ public final class Findings {
    * @param subject what was checked, in one to three words
    * @param finding what was found; never a secret
    * @param remedy how to fix it; may be empty
+   * @param code the code of a problem that {@code status} also shows; empty for other findings
    */
-  public record Check(Result result, String subject, String finding, String remedy) {
+  public record Check(Result result, String subject, String finding, String remedy, String code) {
     @Override
     public String toString() {
       String text = result.word() + " " + subject + ": " + finding;
@@ -38,23 +39,24 @@ public final class Findings {
   }
 
   void ok(String subject, String finding) {
-    list.add(new Check(Result.OK, subject, finding, ""));
+    add(new Check(Result.OK, subject, finding, "", ""));
   }
 
   void warn(String subject, String finding, String remedy) {
-    addProblem(new Check(Result.WARN, subject, finding, remedy));
+    add(new Check(Result.WARN, subject, finding, remedy, ""));
   }
 
   void fail(String subject, String finding, String remedy) {
-    addProblem(new Check(Result.FAIL, subject, finding, remedy));
+    add(new Check(Result.FAIL, subject, finding, remedy, ""));
   }
 
-  private void addProblem(Check check) {
-    if (list.stream()
-        .noneMatch(
-            known ->
-                known.finding().contains(check.finding())
-                    && known.result().compareTo(check.result()) >= 0)) {
+  void add(Check check) {
+    if (check.result() == Result.OK
+        || list.stream()
+            .noneMatch(
+                known ->
+                    known.finding().contains(check.finding())
+                        && known.result().compareTo(check.result()) >= 0)) {
       list.add(check);
     }
   }

@@ -2,6 +2,8 @@ package io.github.serfhandler.app.doctor;
 
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.doctor.Findings.Check;
+import io.github.serfhandler.app.doctor.Findings.Result;
 import io.github.serfhandler.app.handlers.Handlers;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
@@ -11,7 +13,6 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.util.Names;
 import java.nio.file.Path;
@@ -133,12 +134,13 @@ final class StatusChecks {
         (isOwn || problem.nodes().isEmpty() ? "" : Names.of(problem.nodes()) + ": ")
             + problem.text()
             + (problem.reason().isEmpty() ? "" : ": " + problem.reason());
-    if (problem.isNote()) {
-      found.ok(problem.kind().word(), finding);
-    } else if (isOwn && problem.severity() == Severity.CRITICAL) {
-      found.fail(problem.kind().word(), finding, problem.remedy());
-    } else {
-      found.warn(problem.kind().word(), finding, problem.remedy());
-    }
+    Result result =
+        switch (problem.severity()) {
+          case CRITICAL -> isOwn ? Result.FAIL : Result.WARN;
+          case WARNING -> Result.WARN;
+          case NOTE -> Result.OK;
+        };
+    String remedy = problem.isNote() ? "" : problem.remedy();
+    found.add(new Check(result, problem.kind().word(), finding, remedy, problem.code().word()));
   }
 }

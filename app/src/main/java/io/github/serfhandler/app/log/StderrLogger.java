@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.log;
 
-import io.github.serfhandler.util.Incident;
+import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.ProblemCode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.System.Logger.Level;
@@ -61,7 +62,8 @@ public final class StderrLogger implements System.Logger {
   public void log(
       Level level, @Nullable ResourceBundle bundle, @Nullable String text, @Nullable Throwable e) {
     if (level == Level.ERROR && e != null && name.startsWith(OURS)) {
-      StderrLoggerFinder.incidents.accept(Incident.loss("internal error in " + topic, ""));
+      StderrLoggerFinder.incidents.accept(
+          Incident.loss(ProblemCode.INTERNAL_ERROR, "internal error in " + topic, ""));
     }
     if (isLoggable(level)) {
       write(level, text == null ? "" : text, e);

@@ -1,6 +1,6 @@
 package io.github.serfhandler.app.log;
 
-import io.github.serfhandler.util.Incident;
+import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.util.MetricSink;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;

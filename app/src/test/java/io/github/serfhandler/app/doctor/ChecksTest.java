@@ -15,6 +15,7 @@ import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.source.directory.DirectorySource;
 import java.io.IOException;
@@ -499,7 +500,8 @@ class ChecksTest {
   void showsTheProblemsOfTheResidentAgentWithoutSerf() throws IOException {
     Path folder = Files.createDirectory(directory.resolve(".serf-handler"));
     Files.writeString(folder.resolve("status.json"), status("agent-away", "[]"));
-    Problem file = Problem.critical(Problem.Kind.FILE, "a.cfg is out of date").because("no space");
+    Problem file =
+        Problem.critical(ProblemCode.FILE_OUTDATED, "a.cfg is out of date").because("no space");
     Problem other = Problem.warning(Problem.Kind.FILE, "b.cfg waits").fix("publish shop/db");
     Path list = folder.resolve("problems.json");
     Files.writeString(
@@ -508,6 +510,9 @@ class ChecksTest {
         .containsExactly(
             "fail file: a.cfg is out of date: no space",
             "warn file: b.cfg waits - publish shop/db");
+    assertThat(status(pid -> pid == 77, ChecksTest::problems))
+        .extracting(Findings.Check::code)
+        .containsExactly("file_outdated", "other");
     assertThat(status(pid -> false, ChecksTest::problems)).as("it has ended").isEmpty();
     Files.writeString(list, ProblemList.json(List.of(file)).put("pid", 76).build().compact());
     assertThat(status(pid -> true, ChecksTest::problems)).as("of an earlier one").isEmpty();

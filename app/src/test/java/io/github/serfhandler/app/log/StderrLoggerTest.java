@@ -1,8 +1,10 @@
 package io.github.serfhandler.app.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
-import io.github.serfhandler.util.Incident;
+import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.ProblemCode;
 import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -47,18 +49,22 @@ class StderrLoggerTest {
     StderrLoggerFinder.onIncident(incidents::add);
     StderrLoggerFinder.setLevel(Level.OFF);
     System.Logger log = logger("io.github.serfhandler.events.X");
-    log.log(Level.WARNING, Incident.loss("events are lost", "3 events are lost"));
+    log.log(
+        Level.WARNING,
+        Incident.loss(ProblemCode.EVENTS_LOST, "events are lost", "3 events are lost"));
     log.log(Level.ERROR, "cannot deliver", new IllegalStateException("secret"));
     log.log(Level.ERROR, "an error without an exception");
     assertThat(incidents)
-        .extracting(Incident::summary)
-        .containsExactly("events are lost", "internal error in events");
+        .extracting(Incident::code, Incident::summary)
+        .containsExactly(
+            tuple(ProblemCode.EVENTS_LOST, "events are lost"),
+            tuple(ProblemCode.INTERNAL_ERROR, "internal error in events"));
   }
 
   @Test
   void writesTheMessageOfAnIncident() {
     logger("io.github.serfhandler.events.X")
-        .log(Level.WARNING, Incident.loss("lost", "3 {0} lost"));
+        .log(Level.WARNING, Incident.loss(ProblemCode.EVENTS_LOST, "lost", "3 {0} lost"));
     assertThat(written()).isEqualTo("TIME WARN  events: 3 {0} lost\n");
   }
 

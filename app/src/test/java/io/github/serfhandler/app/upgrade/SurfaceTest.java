@@ -11,6 +11,8 @@ import io.github.serfhandler.app.settings.legacy.FormerNames.FormerName;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -128,5 +130,20 @@ class SurfaceTest {
 
   private static List<JsonValue> elements(JsonObject parent, String name) {
     return parent.member(name).map(list -> list.asArray().elements()).orElse(List.of());
+  }
+
+  @Test
+  void keepsProblemCodes() throws IOException {
+    for (ProblemCode code : ProblemCode.values()) {
+      today.add(
+          "problem %s: number %d, kind %s"
+              .formatted(code.word(), code.number(), code.kind().word()));
+    }
+    Problem.warning(ProblemCode.OTHER, "")
+        .json()
+        .members()
+        .keySet()
+        .forEach(field -> today.add("problem JSON field " + field));
+    SurfaceList.assertKept(Set.of("problem"), today);
   }
 }

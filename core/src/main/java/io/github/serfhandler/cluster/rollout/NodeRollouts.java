@@ -14,8 +14,8 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger;
@@ -190,7 +190,9 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       String name = "%s version %d ".formatted(key, lent.version().number());
       if (turn.isLent() && now - heardAt >= SILENCE_NANOS) {
         problems.add(
-            Problem.warning(Kind.CONFIG, name + "is on its way, but nobody leads it any more")
+            Problem.warning(
+                    ProblemCode.ROLLOUT_ORPHANED,
+                    name + "is on its way, but nobody leads it any more")
                 .because(
                     "its publisher on %s has ended, or cannot reach all nodes; without it they go back to the published version by themselves"
                         .formatted(lent.from()))
@@ -202,7 +204,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
         // Afterwards it is history: what still does not work is a problem of its own.
         Severity severity = turn.isGoingBack(now) ? Severity.WARNING : Severity.NOTE;
         problems.add(
-            Problem.of(severity, Kind.CONFIG, name + "was taken back")
+            Problem.of(severity, ProblemCode.ROLLOUT_ROLLED_BACK, name + "was taken back")
                 .because(failure)
                 .fix(
                     "correct what the reason says, and publish it again with --rolling, or change it in the store that it comes from")

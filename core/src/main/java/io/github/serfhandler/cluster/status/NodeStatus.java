@@ -17,6 +17,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,6 +75,9 @@ public record NodeStatus(
 
   /** Serf allows 1,024 with the name of the node and some numbers. */
   private static final int MAX_BYTES = 880;
+
+  /** The longest response of released nodes, which add the field {@code uses} beyond the limit. */
+  private static final int MAX_BYTES_WITH_CODES = MAX_BYTES + "'uses':true,".length();
 
   private static final int MAX_FAILED_BYTES = 100;
   private static final int MAX_KEYS_BYTES = 300;
@@ -205,7 +209,7 @@ public record NodeStatus(
       more.add(shorten(problem, maxText));
       NodeStatus next =
           new NodeStatus(version, more, all.size() - more.size(), failed, keys, fleet, rollouts);
-      if (next.payload().length > MAX_BYTES) {
+      if (next.payload(0).length > MAX_BYTES) {
         break;
       }
       status = next;
@@ -225,7 +229,8 @@ public record NodeStatus(
         problem.remedy().length() > max ? MORE : problem.remedy(),
         problem.about().length() > max ? "" : problem.about(),
         List.of(),
-        problem.since());
+        problem.since(),
+        problem.code());
   }
 
   /** Cuts the message of an error, which has its remedy after the last semicolon. */
@@ -239,10 +244,20 @@ public record NodeStatus(
 
   /** Returns the answer that {@link #parse} reads. */
   public byte[] payload() {
+    // A code never displaces a problem: if the response is full, the last problems have no code.
+    for (int codes = problems.size(); ; codes--) {
+      byte[] payload = payload(codes);
+      if (codes == 0 || payload.length <= MAX_BYTES_WITH_CODES) {
+        return payload;
+      }
+    }
+  }
+
+  private byte[] payload(int codes) {
+    List<JsonValue> rows = new ArrayList<>();
+    problems.forEach(problem -> rows.add(json(problem, rows.size() < codes)));
     JsonObject.Builder json =
-        JsonObject.builder()
-            .put("version", version)
-            .put("problems", JsonArray.of(problems.stream().map(NodeStatus::json).toList()));
+        JsonObject.builder().put("version", version).put("problems", JsonArray.of(rows));
     if (others > 0) {
       json.put("others", others);
     }
@@ -271,15 +286,19 @@ public record NodeStatus(
     return json.put("keys", products.build()).build().compact().getBytes(UTF_8);
   }
 
-  private static JsonArray json(Problem problem) {
-    return JsonArray.of(
-        JsonValue.of(problem.severity().word()),
-        JsonValue.of(problem.kind().word()),
-        JsonValue.of(problem.text()),
-        JsonValue.of(problem.reason()),
-        JsonValue.of(problem.remedy()),
-        JsonValue.of(problem.about()),
-        JsonValue.of(problem.since()));
+  private static JsonArray json(Problem problem, boolean hasRoomForCode) {
+    List<JsonValue> values =
+        List.of(
+            JsonValue.of(problem.severity().word()),
+            JsonValue.of(problem.kind().word()),
+            JsonValue.of(problem.text()),
+            JsonValue.of(problem.reason()),
+            JsonValue.of(problem.remedy()),
+            JsonValue.of(problem.about()),
+            JsonValue.of(problem.since()),
+            JsonValue.of((long) problem.code().number())); // Released nodes ignore this value.
+    boolean hasCode = hasRoomForCode && problem.code() != ProblemCode.OTHER;
+    return JsonArray.of(hasCode ? values : values.subList(0, 7));
   }
 
   private static Problem problem(JsonValue json) {
@@ -300,7 +319,8 @@ public record NodeStatus(
         remedy(text(values.get(4))),
         text(values.get(5)),
         List.of(),
-        values.get(6).asLong());
+        values.get(6).asLong(),
+        values.size() > 7 ? ProblemCode.of(values.get(7).asLong()) : ProblemCode.OTHER);
   }
 
   /** Returns a remedy of another node, without a command that this program does not know. */

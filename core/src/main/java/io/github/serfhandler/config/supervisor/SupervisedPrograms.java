@@ -13,7 +13,7 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.managed.KeyReaders;
 import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
 import java.io.File;
 import java.io.IOException;
@@ -120,7 +120,7 @@ public final class SupervisedPrograms implements KeyReaders {
         .map(
             report ->
                 Problem.warning(
-                        Kind.CONFIG,
+                        ProblemCode.PROGRAM_OUTDATED,
                         report.program() + " does not run with the newest " + describeKeys(report))
                     .because(report.reason())
                     .fix("correct the cause, or roll back: serf-handler config rollback"))

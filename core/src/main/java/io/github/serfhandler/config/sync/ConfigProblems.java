@@ -10,7 +10,7 @@ import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -45,7 +45,13 @@ final class ConfigProblems {
    * @param remedy what to do; empty for nothing, or if the reason says it
    */
   private record Fault(
-      String product, boolean isCritical, String one, String many, String reason, String remedy) {
+      ProblemCode code,
+      String product,
+      boolean isCritical,
+      String one,
+      String many,
+      String reason,
+      String remedy) {
     /** Returns the problem of these keys; {@code before} is said before the reason. */
     Problem of(List<Key> keys, String before) {
       Key first = keys.get(0);
@@ -53,7 +59,7 @@ final class ConfigProblems {
       String text = isOne ? first + " " + one : keys.size() + " keys of " + product + " " + many;
       String names = isOne ? "" : Names.of(keys.stream().map(Key::name).toList());
       String command = remedy.isEmpty() ? "" : remedy + product + " " + first.name();
-      return (isCritical ? Problem.critical(Kind.CONFIG, text) : Problem.warning(Kind.CONFIG, text))
+      return (isCritical ? Problem.critical(code, text) : Problem.warning(code, text))
           .because(names + (names.isEmpty() || reason.isEmpty() ? "" : ": ") + before + reason)
           .fix(command)
           .naming(isOne ? first.toString() : product);
@@ -113,10 +119,26 @@ final class ConfigProblems {
     String undo = "undo it: serf-handler config restore ";
     return switch (drift) {
       case EDITED ->
-          new Fault(product, false, "was edited by hand", "were edited by hand", "", undo);
-      case BROKEN -> new Fault(product, true, "is damaged", "are damaged", damage(key), undo);
+          new Fault(
+              ProblemCode.KEY_FILE_EDITED,
+              product,
+              false,
+              "was edited by hand",
+              "were edited by hand",
+              "",
+              undo);
+      case BROKEN ->
+          new Fault(
+              ProblemCode.KEY_FILE_DAMAGED,
+              product,
+              true,
+              "is damaged",
+              "are damaged",
+              damage(key),
+              undo);
       case UNREADABLE ->
           new Fault(
+              ProblemCode.KEY_FILE_UNREADABLE,
               product,
               true,
               "is unreadable",
@@ -125,7 +147,13 @@ final class ConfigProblems {
               "");
       case BEHIND, UNMANAGED, TRYING ->
           new Fault(
-              product, true, "is out of date", "are out of date", "the file cannot be written", "");
+              ProblemCode.KEY_OUTDATED,
+              product,
+              true,
+              "is out of date",
+              "are out of date",
+              "the file cannot be written",
+              "");
     };
   }
 
@@ -183,6 +211,7 @@ final class ConfigProblems {
                 add(
                     key,
                     new Fault(
+                        ProblemCode.KEY_NOT_REPLICATED,
                         key.product(),
                         false,
                         "does not reach all nodes",
@@ -194,29 +223,33 @@ final class ConfigProblems {
     for (String product : new TreeSet<>(index.products())) {
       String reason = index.problem(product);
       if (!reason.isEmpty()) {
-        found.add(of(product, "is unreadable", reason));
+        found.add(of(ProblemCode.CONFIG_UNREADABLE, product, "is unreadable", reason));
       }
     }
     incomparable.forEach(
         (product, reason) ->
             found.add(
                 index.keys(product).isEmpty()
-                    ? of(product, "is missing", reason)
+                    ? of(ProblemCode.CONFIG_MISSING, product, "is missing", reason)
                     : Problem.warning(
-                            Kind.CONFIG, "the configuration of " + product + " may be incomplete")
+                            ProblemCode.CONFIG_INCOMPLETE,
+                            "the configuration of " + product + " may be incomplete")
                         .because(reason)
                         .naming(product)));
     distrusted().ifPresent(found::add);
     String port = peerPort.get();
     if (!port.isEmpty()) {
       found.add(
-          Problem.warning(Kind.CONFIG, "other nodes cannot fetch configuration from this one")
+          Problem.warning(
+                  ProblemCode.PEER_PORT_UNAVAILABLE,
+                  "other nodes cannot fetch configuration from this one")
               .because(port));
     }
     limit.ifPresent(
         text ->
             found.add(
-                Problem.warning(Kind.CONFIG, "there are nearly too many keys").because(text)));
+                Problem.warning(ProblemCode.KEY_LIMIT_NEAR, "there are nearly too many keys")
+                    .because(text)));
     return found;
   }
 
@@ -246,7 +279,9 @@ final class ConfigProblems {
         .filter(one -> now - distrustedAt < DISTRUST_NANOS)
         .map(
             one ->
-                Problem.warning(Kind.CONFIG, "a version of " + one.getKey() + " is not trusted")
+                Problem.warning(
+                        ProblemCode.KEY_UNTRUSTED,
+                        "a version of " + one.getKey() + " is not trusted")
                     .because(one.getValue().reason())
                     .fix(
                         "publish it again with a trusted key, or compare config.trusted with that"
@@ -254,8 +289,8 @@ final class ConfigProblems {
                     .naming(one.getKey().toString()));
   }
 
-  private static Problem of(String product, String what, String reason) {
-    return Problem.critical(Kind.CONFIG, "the configuration of " + product + " " + what)
+  private static Problem of(ProblemCode code, String product, String what, String reason) {
+    return Problem.critical(code, "the configuration of " + product + " " + what)
         .because(reason)
         .naming(product);
   }
@@ -271,6 +306,7 @@ final class ConfigProblems {
     add(
         key,
         new Fault(
+            hasOld ? ProblemCode.KEY_OUTDATED : ProblemCode.KEY_MISSING,
             key.product(),
             !hasOld,
             hasOld ? "is out of date" : "is missing",

@@ -5,7 +5,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,24 +88,27 @@ public record GroupStatus(
       List<Problem> found = new ArrayList<>(0);
       if (state == State.REJECTED) {
         found.add(
-            Problem.critical(Kind.FILE, name() + " is out of date")
+            Problem.critical(ProblemCode.FILE_REJECTED, name() + " is out of date")
                 .because(cause)
                 .fix("see what would change: serf-handler render --dry-run"));
       } else if (state == State.FAILED) {
-        found.add(Problem.critical(Kind.FILE, name() + " is out of date").because(cause));
+        found.add(
+            Problem.critical(ProblemCode.FILE_OUTDATED, name() + " is out of date").because(cause));
       } else if (!reason.isEmpty()) {
-        found.add(Problem.warning(Kind.FILE, name() + " waits for configuration").because(cause));
+        found.add(
+            Problem.warning(ProblemCode.FILE_WAITING, name() + " waits for configuration")
+                .because(cause));
       }
       if (isStopped()) { // No other program is updated while it runs.
         found.add(
-            Problem.critical(Kind.FILE, "HAProxy does not run")
+            Problem.critical(ProblemCode.HAPROXY_DOWN, "HAProxy does not run")
                 .because(
                     "its socket refuses connections, so nothing serves the clients of " + name())
                 .fix("start it; if that fails, its log says why: systemctl start haproxy"));
       }
       if (isDisputed) {
         found.add(
-            Problem.warning(Kind.FILE, "another program writes " + name() + ", too")
+            Problem.warning(ProblemCode.FILE_CONFLICT, "another program writes " + name() + ", too")
                 .because(path + " was changed again and again")
                 .fix("let only one program write it"));
       }
@@ -155,7 +158,7 @@ public record GroupStatus(
     files.forEach(file -> found.addAll(file.problems()));
     if (isHanging) {
       found.add(
-          Problem.critical(Kind.FILE, name + " cannot be written")
+          Problem.critical(ProblemCode.FILE_WRITE_STUCK, name + " cannot be written")
               .because("its disk or network share does not answer")
               .fix("check the mount"));
     }
@@ -163,16 +166,16 @@ public record GroupStatus(
     boolean isStopped = !files.isEmpty() && files.stream().allMatch(FileStatus::isStopped);
     if (!cause.isEmpty() && files.stream().anyMatch(file -> file.contact == Contact.NO_SOCKET)) {
       found.add(
-          Problem.critical(Kind.FILE, "HAProxy does not run, or not with " + name)
+          Problem.critical(ProblemCode.HAPROXY_DOWN, "HAProxy does not run, or not with " + name)
               .because(cause)
               .fix(
                   "start it; if that fails, its log says why: systemctl reload-or-restart haproxy"));
     } else if (!cause.isEmpty() && !isStopped) {
       found.add(
           files.isEmpty()
-              ? Problem.critical(Kind.HANDLER, name + " fails")
+              ? Problem.critical(ProblemCode.COMMAND_FAILING, name + " fails")
                   .because(failure.isEmpty() ? cause : failure)
-              : Problem.critical(Kind.FILE, "the program that reads " + name + " is out of date")
+              : Problem.critical(ProblemCode.RELOAD_FAILED, "the program that reads " + name + " is out of date")
                   .because(cause)
                   .fix("see the log of that program; the reload is tried again"));
     }

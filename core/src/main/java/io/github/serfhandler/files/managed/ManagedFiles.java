@@ -9,7 +9,9 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.files.managed.GroupStatus.Counters;
+import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.SharedThreads;
 import io.github.serfhandler.util.WorkerThread;
@@ -78,7 +80,7 @@ public final class ManagedFiles implements AutoCloseable {
       System.Logger log) {
     this.readers = readers;
     this.log = log;
-    this.threads = new SharedThreads("files", log);
+    this.threads = new SharedThreads("files", log, e -> log.log(Level.WARNING, threadLimit(e)));
     this.groups = context.groups();
     this.statusFile = new StateFile(context.store(), confDir, STATUS_FILE, log);
     List<FileSpec> managed = files.stream().filter(file -> !file.isPlain()).toList();
@@ -94,6 +96,15 @@ public final class ManagedFiles implements AutoCloseable {
     if (managed.isEmpty()) {
       statusFile.remove(); // It is about files of earlier settings.
     }
+  }
+
+  private static Incident threadLimit(OutOfMemoryError e) {
+    String summary = "cannot start another thread for files";
+    return Incident.fallback(
+        ProblemCode.THREAD_LIMIT,
+        summary,
+        "%s, so slow ones delay the others: %s; raise the limit of processes"
+            .formatted(summary, e.getMessage()));
   }
 
   private void add(List<FileSpec> specs, @Nullable FollowUp followUp, FileGroup.Context context) {

@@ -33,7 +33,7 @@ import io.github.serfhandler.handler.dispatch.AgentConnection.EventCounters;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.util.MetricSink;
@@ -440,7 +440,9 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     statuses().forEach(handler -> found.addAll(handler.problems()));
     String reason = reader.problem();
     if (!reason.isEmpty() && agentAnswers) {
-      found.add(Problem.critical(Kind.AGENT, "no user events and queries arrive").because(reason));
+      found.add(
+          Problem.critical(ProblemCode.EVENT_STREAM_DOWN, "no user events and queries arrive")
+              .because(reason));
     }
     return found;
   }

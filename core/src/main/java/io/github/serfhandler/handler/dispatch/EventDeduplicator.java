@@ -10,7 +10,8 @@ import io.github.serfhandler.client.UnknownEvent;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.handler.dispatch.AgentConnection.EventCounters;
-import io.github.serfhandler.util.Incident;
+import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.ProblemCode;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -146,7 +147,8 @@ final class EventDeduplicator {
     counters.gaps.incrementAndGet();
     counters.missed.addAndGet(gap.lost());
     String summary = "user events and queries arrived too fast and are lost";
-    log.log(Level.WARNING, Incident.loss(summary, gap.lost() + " " + summary));
+    log.log(
+        Level.WARNING, Incident.loss(ProblemCode.EVENTS_LOST, summary, gap.lost() + " " + summary));
   }
 
   /** Whether other nodes may still be gossiping events of the time before this connection. */

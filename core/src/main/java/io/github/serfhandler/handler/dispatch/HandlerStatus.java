@@ -2,7 +2,7 @@ package io.github.serfhandler.handler.dispatch;
 
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -66,16 +66,17 @@ public record HandlerStatus(
     String handler = "the handler " + name;
     if (state == State.STUCK) {
       found.add(
-          Problem.critical(Kind.HANDLER, handler + " is stuck")
+          Problem.critical(ProblemCode.HANDLER_STUCK, handler + " is stuck")
               .because("it ignored its interrupt, and gets no other event until it ends")
               .fix("correct it, then run: systemctl restart serf-handler"));
     } else if (failedInRow >= AGAIN_AND_AGAIN) {
       found.add(
-          Problem.warning(Kind.HANDLER, handler + " fails again and again").because(lastFailure));
+          Problem.warning(ProblemCode.HANDLER_FAILING, handler + " fails again and again")
+              .because(lastFailure));
     }
     if (isTooSlow) {
       found.add(
-          Problem.warning(Kind.HANDLER, handler + " is too slow")
+          Problem.warning(ProblemCode.HANDLER_TOO_SLOW, handler + " is too slow")
               .because("more events wait for it than handlers.queue allows; the oldest are lost"));
     }
     return found;

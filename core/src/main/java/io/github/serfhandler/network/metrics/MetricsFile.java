@@ -3,6 +3,7 @@ package io.github.serfhandler.network.metrics;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -63,6 +64,7 @@ public final class MetricsFile {
     return reason.isEmpty()
         ? List.of()
         : List.of(
-            Problem.warning(Problem.Kind.FILE, "the metrics file is out of date").because(reason));
+            Problem.warning(ProblemCode.METRICS_FILE_OUTDATED, "the metrics file is out of date")
+                .because(reason));
   }
 }

@@ -21,7 +21,7 @@ import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.legacy.MetadataPlan.Other;
 import io.github.serfhandler.service.registry.Announcer;
@@ -246,7 +246,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
         .map(
             one ->
                 Problem.warning(
-                        Kind.SERVICE,
+                        ProblemCode.METADATA_NOT_PUBLISHED,
                         "other nodes do not see the tags and metadata of " + one.getKey())
                     .because(one.getValue())
                     .naming(one.getKey().toString()))

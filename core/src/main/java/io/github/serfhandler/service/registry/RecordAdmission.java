@@ -2,7 +2,7 @@ package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.check.ServiceChecks;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.Owner;
@@ -84,7 +84,8 @@ final class RecordAdmission {
     List<Problem> found = new ArrayList<>();
     if (omitted.instances() > 0) {
       found.add(
-          Problem.critical(Kind.SERVICE, "some services of this node are not announced")
+          Problem.critical(
+                  ProblemCode.TOO_MANY_INSTANCES, "some services of this node are not announced")
               .because(
                   "it has %d service instances, but the limit is %d"
                       .formatted(
@@ -96,10 +97,11 @@ final class RecordAdmission {
       Problem problem =
           omitted.metadata()
               ? Problem.critical(
-                  Kind.SERVICE,
+                  ProblemCode.METADATA_OMITTED,
                   "some services of this node are announced without tags and metadata")
               : Problem.warning(
-                  Kind.SERVICE, "other nodes do not see why the checks of this node fail");
+                  ProblemCode.CHECK_REASONS_OMITTED,
+                  "other nodes do not see why the checks of this node fail");
       found.add(
           problem
               .because("its services need more than " + RecordLimits.MAX_BYTES + " bytes")

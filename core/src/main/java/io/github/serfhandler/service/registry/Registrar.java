@@ -1,6 +1,8 @@
 package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -8,7 +10,6 @@ import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.NotAllowedException;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.util.Addresses;
-import io.github.serfhandler.util.Incident;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -157,6 +158,7 @@ public final class Registrar {
     LOG.log(
         Level.WARNING,
         Incident.loss(
+            ProblemCode.SERVICE_EVICTED,
             "a service was deregistered to make room for another one",
             "%s is deregistered, as there is no space for %s, and %s"
                 .formatted(registrations.find(id), added, reason)));
@@ -185,6 +187,7 @@ public final class Registrar {
         LOG.log(
             Level.WARNING,
             Incident.loss(
+                ProblemCode.SERVICE_NOT_ALLOWED,
                 "a service was deregistered because this node is not in its product",
                 "%s is removed: it registered without a token, and this node does not belong to %s; set api.token, or add the product to the tag products"
                     .formatted(one, product)));

@@ -4,6 +4,8 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckOptions;
 import io.github.serfhandler.service.check.CheckSpec;
@@ -15,7 +17,6 @@ import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.definition.ServiceJson;
 import io.github.serfhandler.util.Addresses;
-import io.github.serfhandler.util.Incident;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -103,6 +104,7 @@ final class RegistrationFile {
           LOG.log(
               Level.WARNING,
               Incident.loss(
+                  ProblemCode.CHECK_LOST,
                   "a saved check could not be restored",
                   "ignoring a saved check of %s: %s".formatted(service, e.getMessage())));
         }

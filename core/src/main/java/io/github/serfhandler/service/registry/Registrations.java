@@ -8,12 +8,13 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.NotAllowedException;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.RegistrationFile.Entry;
 import io.github.serfhandler.service.tags.ServiceTags;
-import io.github.serfhandler.util.Incident;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -636,6 +637,7 @@ final class Registrations {
       LOG.log(
           Level.WARNING,
           Incident.loss(
+              ProblemCode.REGISTRATION_LOST,
               "a saved registration could not be restored",
               "ignoring a saved registration: " + e.getMessage()));
     }

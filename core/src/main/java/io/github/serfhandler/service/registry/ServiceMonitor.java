@@ -11,7 +11,7 @@ import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckRunner;
 import io.github.serfhandler.service.check.CheckState;
@@ -283,25 +283,32 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     String missing = services.problem();
     if (!missing.isEmpty()) {
       found.add(
-          Problem.critical(Kind.SERVICE, "other nodes do not see all services of this one")
+          Problem.critical(
+                  ProblemCode.SERVICE_NOT_ANNOUNCED,
+                  "other nodes do not see all services of this one")
               .because(missing));
     }
     if (!failure.isEmpty() && agentAnswers) {
       found.add(
-          Problem.critical(Kind.SERVICE, "the states of services cannot be announced")
+          Problem.critical(
+                  ProblemCode.ANNOUNCE_FAILED, "the states of services cannot be announced")
               .because(failure));
     }
     found.addAll(services.recordProblems());
     String unsaved = services.unsavedReports();
     if (!unsaved.isEmpty()) {
       found.add(
-          Problem.warning(Kind.SERVICE, "the states of TTL checks would not survive a restart")
+          Problem.warning(
+                  ProblemCode.TTL_STATE_NOT_SAVED,
+                  "the states of TTL checks would not survive a restart")
               .because(unsaved));
     }
     List<String> shadowed = services.shadowed();
     if (!shadowed.isEmpty()) {
       found.add(
-          Problem.warning(Kind.SERVICE, "the checks of " + Names.of(shadowed) + " do not count")
+          Problem.warning(
+                  ProblemCode.CHECKS_OVERRIDDEN_BY_TAG,
+                  "the checks of " + Names.of(shadowed) + " do not count")
               .because(
                   "registered without a token, and announced by the configuration of the Serf agent")
               .fix("remove it from the tag svc there, or set api.token"));
@@ -309,14 +316,18 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     List<String> unchecked = services.withoutTheirChecks();
     if (!unchecked.isEmpty()) {
       found.add(
-          Problem.warning(Kind.SERVICE, "the checks of " + Names.of(unchecked) + " do not count")
+          Problem.warning(
+                  ProblemCode.CHECKS_OVERRIDDEN_BY_SETTINGS,
+                  "the checks of " + Names.of(unchecked) + " do not count")
               .because("registered by the application; the settings name it without checks")
               .fix("add the checks to the settings, or remove the service there"));
     }
     List<String> unresolved = services.unresolved();
     if (!unresolved.isEmpty()) {
       found.add(
-          Problem.warning(Kind.SERVICE, "registered, but not announced: " + Names.of(unresolved))
+          Problem.warning(
+                  ProblemCode.ADDRESS_UNRESOLVED,
+                  "registered, but not announced: " + Names.of(unresolved))
               .because("its host name cannot be resolved")
               .fix("add the name to DNS, or register an IP address"));
     }
@@ -332,7 +343,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
         (reason, checks) ->
             found.add(
                 Problem.warning(
-                        Kind.SERVICE,
+                        ProblemCode.CHECK_CANNOT_RUN,
                         checks.size() == 1
                             ? "the check " + checks.get(0) + " cannot run"
                             : checks.size() + " checks cannot run")

@@ -14,7 +14,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Backoff;
 import io.github.serfhandler.util.WorkerThread;
@@ -239,7 +239,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       return List.of();
     } else if (isRunningScript) {
       return List.of(
-          Problem.warning(Kind.AGENT, "service changes from other nodes are delayed")
+          Problem.warning(
+                  ProblemCode.EVENTS_BLOCKED, "service changes from other nodes are delayed")
               .because(
                   "the Serf agent delivers no events while a script in its event_handlers runs")
               .fix("move the script to handlers.scripts"));
@@ -248,7 +249,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         ? List.of()
         : List.of(
             Problem.warning(
-                    Kind.AGENT, "changes of services take longer: direct messages do not work")
+                    ProblemCode.DIRECT_MESSAGES_FAILING,
+                    "changes of services take longer: direct messages do not work")
                 .because(reason + "; nodes may know only the services that fit in the Serf tags")
                 .fix(
                     "allow TCP and UDP from this machine to its own Serf port, and check: serf keys -list"));

@@ -7,8 +7,8 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -153,7 +153,10 @@ public final class MissingRecords implements SnapshotListener {
 
   private static Problem problem(Cause cause, List<Node> nodes) {
     String names = Names.of(nodes.stream().map(Node::name).toList());
-    return Problem.of(severity(cause, nodes), Kind.NODE, "incomplete service data from " + names)
+    return Problem.of(
+            severity(cause, nodes),
+            ProblemCode.RECORD_MISSING,
+            "incomplete service data from " + names)
         .because(cause.reason)
         .fix(cause.remedy);
   }

@@ -13,6 +13,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.util.RateLimiter;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
@@ -333,7 +334,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
             + (nodes.size() > NAMED_NODES ? " and " + (nodes.size() - NAMED_NODES) + " more" : "");
     return List.of(
         Problem.of(
-                Problem.Severity.NOTE, Problem.Kind.AGENT, "service records arrive over TCP only")
+                Problem.Severity.NOTE,
+                ProblemCode.UDP_BLOCKED,
+                "service records arrive over TCP only")
             .because("requests over UDP to " + names + " get no response")
             .fix("allow UDP from any source port to Serf's port, in both directions"));
   }

@@ -7,7 +7,7 @@ import io.github.serfhandler.client.SerfKeyException;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -106,7 +106,8 @@ public final class SerfKey {
     return path == null || !Files.exists(path)
         ? List.of()
         : List.of(
-            Problem.warning(Kind.MACHINE, "cannot delete the copy of Serf's key in " + path)
+            Problem.warning(
+                    ProblemCode.SERF_KEY_EXPOSED, "cannot delete the copy of Serf's key in " + path)
                 .because("containers that mount this directory may be able to read it")
                 .fix("delete the file; serf-handler no longer needs it"));
   }

@@ -2,7 +2,7 @@ package io.github.serfhandler.source.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.source.Checkout;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -68,7 +68,7 @@ final class CheckoutProblem {
     }
     Checkout now = last.orElseThrow();
     return List.of(
-        Problem.warning(Kind.CONFIG, source + " is out of date")
+        Problem.warning(ProblemCode.SOURCE_OUTDATED, source + " is out of date")
             .because(now.problem())
             .fix(now.remedy())
             .found(since));

@@ -3,6 +3,7 @@ package io.github.serfhandler.source.watch;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.source.SourceFeed;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
@@ -85,7 +86,7 @@ final class IgnoredFiles {
       if (!reason.isEmpty()) {
         String text = source + " has files of " + product + " that yield no key";
         found.add(
-            Problem.of(Problem.Severity.NOTE, Problem.Kind.CONFIG, text)
+            Problem.of(Problem.Severity.NOTE, ProblemCode.SOURCE_FILES_IGNORED, text)
                 .because(reason)
                 .naming(product));
       }

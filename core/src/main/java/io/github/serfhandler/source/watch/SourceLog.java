@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -145,8 +145,10 @@ final class SourceLog {
       reasons.forEach((reason, names) -> texts.add(Names.of(names) + ": " + reason));
       found.add(
           (wrong.keySet().containsAll(keys.get().stream().map(Key::toString).toList())
-                  ? Problem.critical(Kind.CONFIG, source + " publishes nothing")
-                  : Problem.warning(Kind.CONFIG, source + " is not published completely"))
+                  ? Problem.critical(
+                      ProblemCode.SOURCE_NOT_PUBLISHED, source + " publishes nothing")
+                  : Problem.warning(
+                      ProblemCode.SOURCE_PARTLY_PUBLISHED, source + " is not published completely"))
               .because(Names.of(texts, "; ", MAX_SHOWN)));
     }
     Map<String, String> others = new TreeMap<>(problems);
@@ -154,7 +156,7 @@ final class SourceLog {
     String empty = others.remove(EMPTY);
     if (!lost.isEmpty()) {
       found.add(
-          Problem.warning(Kind.CONFIG, source + " has lost many keys at once")
+          Problem.warning(ProblemCode.SOURCE_KEYS_LOST, source + " has lost many keys at once")
               .because(
                   "the nodes keep "
                       + Names.of(new TreeSet<>(lost))
@@ -163,12 +165,12 @@ final class SourceLog {
                   "bring them back: is it mounted, or was a folder renamed? If the deletion is intended, start once with --deletes=all, or use: serf-handler config delete"));
     } else if (empty != null) {
       found.add(
-          Problem.warning(Kind.CONFIG, source + " has no configuration")
+          Problem.warning(ProblemCode.SOURCE_EMPTY, source + " has no configuration")
               .because(ignored.isEmpty() ? Sources.KEY_RULE : ignored));
     }
     if (!others.isEmpty()) {
       found.add(
-          Problem.warning(Kind.CONFIG, source + " is not followed completely")
+          Problem.warning(ProblemCode.SOURCE_PARTLY_SYNCED, source + " is not followed completely")
               .because(Names.of(others.values(), "; ", MAX_SHOWN)));
     }
     return found;

@@ -14,7 +14,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.Broadcaster;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.source.Checkout;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.DeletePolicy;
@@ -752,7 +752,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     found.addAll(checkout.problems());
     String reason = failureReason;
     if (reason != null) {
-      found.add(Problem.critical(Kind.CONFIG, source.name() + " cannot be read").because(reason));
+      found.add(Problem.critical(ProblemCode.SOURCE_UNREADABLE, source.name() + " cannot be read").because(reason));
     }
     return found;
   }

@@ -11,7 +11,7 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.source.Checkout;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.DeletePolicy;
@@ -152,7 +152,8 @@ public final class Sources implements SnapshotListener, AutoCloseable {
         (product, hint) -> {
           if (!hint.isEmpty()) { // Others may get nodes later, or are folders of other programs.
             found.add(
-                Problem.warning(Kind.CONFIG, "no node has the keys of " + product)
+                Problem.warning(
+                        ProblemCode.PRODUCT_WITHOUT_NODES, "no node has the keys of " + product)
                     .because("a followed store has them, and no node belongs to the product" + hint)
                     .naming(product));
           }

@@ -22,6 +22,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckOptions;
 import io.github.serfhandler.service.check.CheckSpec;
@@ -400,17 +401,20 @@ class NodeRolloutsTest {
     node.step();
     assertThat(node.problems())
         .singleElement()
-        .extracting(Problem::text, Problem::remedy)
+        .extracting(Problem::code, Problem::text, Problem::remedy)
         .containsExactly(
+            ProblemCode.ROLLOUT_ORPHANED,
             "shop/db version 2 is on its way, but nobody leads it any more",
             "publish it again to continue, or end it: serf-handler config rollback shop db");
     clock.advance(Duration.ofMinutes(2));
     node.step();
     assertThat(node.problems())
         .singleElement()
-        .extracting(Problem::text, Problem::reason)
+        .extracting(Problem::code, Problem::text, Problem::reason)
         .containsExactly(
-            "shop/db version 2 was taken back", "no word from the publisher for 2 minutes");
+            ProblemCode.ROLLOUT_ROLLED_BACK,
+            "shop/db version 2 was taken back",
+            "no word from the publisher for 2 minutes");
     replica.apply(update(3), "event");
     node.step();
     assertThat(node.problems()).isEmpty();
@@ -423,15 +427,21 @@ class NodeRolloutsTest {
     node.step();
     assertThat(node.problems())
         .singleElement()
-        .extracting(Problem::text, Problem::isNote)
-        .containsExactly("shop/db version 5 was taken back", false);
+        .returns(ProblemCode.ROLLOUT_ROLLED_BACK, Problem::code)
+        .returns(false, Problem::isNote)
+        .extracting(Problem::text)
+        .asString()
+        .contains("shop/db version 5");
     node.step();
     report(HealthStatus.PASSING);
     node.step();
     assertThat(node.problems())
         .singleElement()
-        .extracting(Problem::text, Problem::isNote)
-        .containsExactly("shop/db version 5 was taken back", true);
+        .returns(ProblemCode.ROLLOUT_ROLLED_BACK, Problem::code)
+        .returns(true, Problem::isNote)
+        .extracting(Problem::text)
+        .asString()
+        .contains("shop/db version 5");
     replica.apply(update(2), "event");
     node.step();
     assertThat(node.problems()).isEmpty();

@@ -17,11 +17,14 @@ import io.github.serfhandler.discovery.FailedMembers;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class NodeStatusTest {
   private static final Problem FILE =
-      Problem.critical(Kind.FILE, "haproxy.cfg is out of date")
+      Problem.critical(ProblemCode.FILE_REJECTED, "haproxy.cfg is out of date")
           .because("unknown keyword")
           .fix("correct the template")
           .naming("haproxy.cfg")
@@ -187,7 +190,7 @@ class NodeStatusTest {
   void readsAnswersOfLaterVersionsButNotOfOtherPrograms() {
     String answer =
         "{\"version\":\"9\",\"new\":1,\"keys\":{},"
-            + "\"problems\":[[\"fatal\",\"moon\",\"it\\nfell\",\"\",\"\",\"\",0,1]]}";
+            + "\"problems\":[[\"fatal\",\"moon\",\"it\\nfell\",\"\",\"\",\"\",0,9999,1]]}";
     assertThat(NodeStatus.parse(answer.getBytes(UTF_8)).problems())
         .containsExactly(Problem.critical(Kind.AGENT, "it fell"));
     assertThatThrownBy(() -> NodeStatus.parse("ok".getBytes(UTF_8)))
@@ -223,5 +226,37 @@ class NodeStatusTest {
         assertThat(status.found()).hasSize(10).containsKey("ffffffff");
       }
     }
+  }
+
+  /** Released nodes read the first seven values of a problem and ignore the rest. */
+  @Test
+  void sendsTheCodeAsTheEighthValue() {
+    assertThat(status(List.of(FILE)).payload())
+        .asString(UTF_8)
+        .contains("\"haproxy.cfg\",5," + ProblemCode.FILE_REJECTED.number() + "]]");
+  }
+
+  @Test
+  void leavesOutCodesRatherThanProblemsIfTheResponseIsFull() {
+    Set<ProblemCode> received = new HashSet<>();
+    for (int length = 0; length < 200; length++) {
+      String text = "x".repeat(length);
+      NodeStatus coded =
+          status(Collections.nCopies(30, Problem.critical(ProblemCode.FILE_REJECTED, text)));
+      NodeStatus released = status(Collections.nCopies(30, Problem.critical(Kind.FILE, text)));
+      assertThat(coded.payload()).hasSizeLessThanOrEqualTo(892);
+      NodeStatus parsed = NodeStatus.parse(coded.payload());
+      assertThat(parsed)
+          .usingRecursiveComparison()
+          .ignoringFields("problems.code")
+          .isEqualTo(NodeStatus.parse(released.payload()));
+      parsed.problems().forEach(problem -> received.add(problem.code()));
+    }
+    assertThat(received).containsExactlyInAnyOrder(ProblemCode.FILE_REJECTED, ProblemCode.OTHER);
+  }
+
+  private static NodeStatus status(List<Problem> problems) {
+    return NodeStatus.of("1", problems, Catalog.EMPTY, KnownNodes.NONE, Map.of(), "", List.of())
+        .seeing(true, Map.of());
   }
 }

@@ -10,6 +10,8 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -213,6 +215,7 @@ class SupervisorIT {
     assertThat(agent.progress("shop/app")).isEqualTo(Progress.failed("sh has ended with status 7"));
     assertThat(agent.problems())
         .singleElement()
+        .returns(ProblemCode.PROGRAM_OUTDATED, Problem::code)
         .asString()
         .contains("sh does not run with the newest shop/app", "status 7");
     publish("app", 3, "{\"a\":0}");

@@ -14,6 +14,7 @@ import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,7 +48,7 @@ class ConfigProblemsTest {
   }
 
   private List<String> all() {
-    return problems.all().stream().map(Problem::toString).toList();
+    return problems.all().stream().map(one -> one.code().word() + " " + one).toList();
   }
 
   @Test
@@ -61,7 +62,8 @@ class ConfigProblemsTest {
     Files.writeString(folder.resolve("shop/c.json"), "{\"_version\": 1, \"text\": \"mine\"}");
     refresh();
     assertThat(all())
-        .containsExactly("shop/c was edited by hand; undo it: serf-handler config restore shop c");
+        .containsExactly(
+            "key_file_edited shop/c was edited by hand; undo it: serf-handler config restore shop c");
     for (String name : names) {
       Files.writeString(
           folder.resolve("shop/" + name + ".json"), "{\"_version\": 1, \"text\": \"my\"}");
@@ -69,15 +71,17 @@ class ConfigProblemsTest {
     refresh();
     assertThat(all())
         .containsExactly(
-            "4 keys of shop were edited by hand: a, b, c and 1 more; undo it: serf-handler config"
+            "key_file_edited 4 keys of shop were edited by hand: a, b, c and 1 more; undo it: serf-handler config"
                 + " restore shop a");
     Files.writeString(folder.resolve("shop/d.json"), "{");
     refresh();
     assertThat(problems.all())
-        .extracting(Problem::severity, Problem::text)
+        .extracting(Problem::severity, Problem::code, Problem::about)
         .containsExactly(
-            tuple(WARNING, "3 keys of shop were edited by hand"),
-            tuple(CRITICAL, "shop/d is damaged"));
+            tuple(WARNING, ProblemCode.KEY_FILE_EDITED, "shop"),
+            tuple(CRITICAL, ProblemCode.KEY_FILE_DAMAGED, "shop/d"));
+    assertThat(problems.all().get(0).text()).startsWith("3 keys");
+    assertThat(problems.all().get(1).text()).isEqualTo("shop/d is damaged");
     for (String name : names) {
       var unused = node.replica.apply(PeerNode.update(name, 2, 1), "test");
     }
@@ -95,10 +99,11 @@ class ConfigProblemsTest {
     node.replica.missed(
         new Key("other", "a"), PeerNode.update("a", 2, 1).version(), "not subscribed");
     assertThat(problems.all())
-        .extracting(Problem::severity, Problem::toString)
+        .extracting(Problem::severity, Problem::code, Problem::toString)
         .containsExactly(
-            tuple(CRITICAL, "shop/new is missing: another peer secret"),
-            tuple(WARNING, "shop/old is out of date: another peer secret"));
+            tuple(CRITICAL, ProblemCode.KEY_MISSING, "shop/new is missing: another peer secret"),
+            tuple(
+                WARNING, ProblemCode.KEY_OUTDATED, "shop/old is out of date: another peer secret"));
     node.store(PeerNode.update("old", 2, 1), PeerNode.update("new", 3, 1));
     assertThat(all()).isEmpty();
   }
@@ -111,10 +116,14 @@ class ConfigProblemsTest {
     problems = new ConfigProblems(replica, node.index, () -> peerPort, () -> now);
     assertThatThrownBy(() -> replica.apply(PeerNode.update("db", 2, 1), "event"))
         .isInstanceOf(RejectedException.class);
-    assertThat(all())
+    assertThat(problems.all())
+        .singleElement()
+        .extracting(Problem::code, Problem::about, Problem::reason, Problem::remedy)
         .containsExactly(
-            "shop/db is out of date: version 2 is rejected there: / needs host; publish a value that"
-                + " it accepts, or correct it there; see all nodes: serf-handler config status shop db");
+            ProblemCode.KEY_OUTDATED,
+            "shop/db",
+            "version 2 is rejected there: / needs host",
+            "publish a value that it accepts, or correct it there; see all nodes: serf-handler config status shop db");
   }
 
   /** Others repeat it as long as this node does not have it. */
@@ -131,7 +140,7 @@ class ConfigProblemsTest {
           .singleElement()
           .asString()
           .startsWith(
-              "a version of shop/db is not trusted: not signed, and this node accepts only");
+              "key_untrusted a version of shop/db is not trusted: not signed, and this node accepts only");
       now += Duration.ofMinutes(9).toNanos();
     }
     now += Duration.ofMinutes(1).toNanos();
@@ -160,12 +169,14 @@ class ConfigProblemsTest {
     problems.limit(Optional.of("9000 of 10000"));
     assertThat(all())
         .containsExactly(
-            "shop/big does not reach all nodes: too long for gossip",
-            "the configuration of shop is missing: request rejected",
-            "other nodes cannot fetch configuration from this one: another process serves it",
-            "there are nearly too many keys: 9000 of 10000");
+            "key_not_replicated shop/big does not reach all nodes: too long for gossip",
+            "config_missing the configuration of shop is missing: request rejected",
+            "peer_port_unavailable other nodes cannot fetch configuration from this one: another process serves it",
+            "key_limit_near there are nearly too many keys: 9000 of 10000");
     node.store(PeerNode.update("a", 1, 1));
-    assertThat(all()).contains("the configuration of shop may be incomplete: request rejected");
+    assertThat(all())
+        .contains(
+            "config_incomplete the configuration of shop may be incomplete: request rejected");
     problems.forget("shop");
     peerPort = "";
     problems.limit(Optional.empty());
@@ -179,7 +190,7 @@ class ConfigProblemsTest {
     assertThat(all())
         .singleElement()
         .asString()
-        .startsWith("the configuration of shop is unreadable: ")
+        .startsWith("config_unreadable the configuration of shop is unreadable: ")
         .contains("link");
     var unused = node.index.refresh(Set.of());
     assertThat(all()).isEmpty();

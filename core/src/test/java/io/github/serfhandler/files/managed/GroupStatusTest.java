@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.files.managed.GroupStatus.FileStatus;
 import io.github.serfhandler.files.managed.GroupStatus.State;
-import io.github.serfhandler.problem.Problem;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +16,7 @@ class GroupStatusTest {
   private static final GroupStatus.Counters NONE = new GroupStatus.Counters(0, 0, 0, 0, 0);
 
   private static List<String> problems(GroupStatus group) {
-    return group.problems().stream().map(Problem::toString).toList();
+    return group.problems().stream().map(one -> one.code().word() + " " + one).toList();
   }
 
   private static GroupStatus group(String name, String cause, FileStatus... files) {
@@ -36,12 +35,12 @@ class GroupStatusTest {
     assertThat(problems(group("a.cfg", "", file(State.WAITING, "")))).isEmpty();
     assertThat(problems(group("a.cfg", "", file(State.REJECTED, "line 3: unknown keyword"))))
         .containsExactly(
-            "a.cfg is out of date: line 3: unknown keyword; see what would change: serf-handler"
+            "file_rejected a.cfg is out of date: line 3: unknown keyword; see what would change: serf-handler"
                 + " render --dry-run");
     assertThat(problems(group("a.cfg", "", file(State.FAILED, "cannot write it"))))
-        .containsExactly("a.cfg is out of date: cannot write it");
+        .containsExactly("file_outdated a.cfg is out of date: cannot write it");
     assertThat(problems(group("a.cfg", "", file(State.WAITING, "no shop/db"))))
-        .containsExactly("a.cfg waits for configuration: no shop/db");
+        .containsExactly("file_waiting a.cfg waits for configuration: no shop/db");
     FileStatus disputed =
         new FileStatus(
             Path.of("/etc/haproxy/a.cfg"),
@@ -51,17 +50,18 @@ class GroupStatusTest {
             true,
             GroupStatus.Contact.POSSIBLE);
     assertThat(problems(group("a.cfg", "", disputed)).get(0))
-        .startsWith("another program writes a.cfg, too: /etc/haproxy/a.cfg was changed");
+        .startsWith(
+            "file_conflict another program writes a.cfg, too: /etc/haproxy/a.cfg was changed");
     assertThat(problems(group("a.cfg", "", file(State.CURRENT, "")).hanging()))
         .containsExactly(
-            "a.cfg cannot be written: its disk or network share does not answer; check the mount");
+            "file_write_stuck a.cfg cannot be written: its disk or network share does not answer; check the mount");
   }
 
   @Test
   void namesReloadsAndCommandsThatFail() {
     assertThat(problems(group("a.cfg", "the reload of a.cfg failed", file(State.CURRENT, ""))))
         .containsExactly(
-            "the program that reads a.cfg is out of date: the reload of a.cfg failed; see the log of"
+            "reload_failed the program that reads a.cfg is out of date: the reload of a.cfg failed; see the log of"
                 + " that program; the reload is tried again");
     String name = "the command for changes of shop/*";
     String failure = "/bin/x status 1";
@@ -70,7 +70,7 @@ class GroupStatusTest {
             problems(
                 new GroupStatus(
                     name, List.of(), false, "", cause, cause, failure, List.of(), false, NONE)))
-        .containsExactly("the command for changes of shop/* fails: /bin/x status 1");
+        .containsExactly("command_failing the command for changes of shop/* fails: /bin/x status 1");
   }
 
   @Test
@@ -83,6 +83,7 @@ class GroupStatusTest {
                 new GroupStatus("a.cfg", List.of(), false, "", "", "", "", unreached, false, NONE)))
         .singleElement()
         .asString()
-        .startsWith("HAProxy cannot check shop/web: web1: it answers 400; set host");
+        .startsWith(
+            "haproxy_cannot_check HAProxy cannot check shop/web: web1: it answers 400; set host");
   }
 }

@@ -12,6 +12,8 @@ import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.files.LiveUpdate.NoSocketException;
 import io.github.serfhandler.files.LiveUpdate.NotRunningException;
 import io.github.serfhandler.files.TextRenderer;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -228,6 +230,7 @@ class LiveUpdateTest {
     fixture.pass(Duration.ofMinutes(10));
     assertThat(fixture.group.status().problems())
         .singleElement()
+        .returns(ProblemCode.HAPROXY_DOWN, Problem::code)
         .asString()
         .startsWith("HAProxy does not run: ")
         .endsWith("systemctl start haproxy");
@@ -246,6 +249,7 @@ class LiveUpdateTest {
     fixture.pass(Duration.ofMinutes(10));
     assertThat(fixture.group.status().problems())
         .singleElement()
+        .returns(ProblemCode.HAPROXY_DOWN, Problem::code)
         .asString()
         .startsWith("HAProxy does not run, or not with ")
         .contains("the socket is missing");

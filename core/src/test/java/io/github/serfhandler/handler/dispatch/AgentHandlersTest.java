@@ -38,6 +38,8 @@ import io.github.serfhandler.handler.dispatch.AgentConnection.EventCounters;
 import io.github.serfhandler.handler.dispatch.AgentHandlers.HandlerLimits;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.network.metrics.Metrics;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.testing.RecordingLog;
 import java.io.IOException;
@@ -593,7 +595,11 @@ class AgentHandlersTest {
     }
     Awaitility.await("three failures").until(() -> queues.problems().size() == 1);
     assertThat(queues.problems().get(0))
-        .hasToString("the handler all fails again and again: no such host");
+        .returns(ProblemCode.HANDLER_FAILING, Problem::code)
+        .returns("no such host", Problem::reason)
+        .extracting(Problem::text)
+        .asString()
+        .contains("handler all");
     event("note", "end");
     assertThat(all.next()).isEqualTo("note end");
     Awaitility.await("the end").until(() -> queues.problems().isEmpty());

@@ -4,9 +4,12 @@ import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.AgentHandlers.HandlerLimits;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.Records;
@@ -327,7 +330,12 @@ class FakeStreamIT {
     agent.members(SELF, FakeMember.named("other"));
     assertThat(web.next()).isEqualTo("join other");
     Awaitility.await()
-        .until(fixture::problems, List.of("no user events and queries arrive")::equals);
+        .untilAsserted(
+            () ->
+                assertThat(fixture.problems())
+                    .extracting(Problem::code, Problem::text)
+                    .containsExactly(
+                        tuple(ProblemCode.EVENT_STREAM_DOWN, "no user events and queries arrive")));
     agent.reset("stream");
     awaitLog(WARNING, "the event stream was interrupted");
     user(1, "note", "again");

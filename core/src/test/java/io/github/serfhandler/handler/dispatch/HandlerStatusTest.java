@@ -3,7 +3,6 @@ package io.github.serfhandler.handler.dispatch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.handler.dispatch.HandlerStatus.State;
-import io.github.serfhandler.problem.Problem;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -25,17 +24,21 @@ class HandlerStatusTest {
             "",
             "status 1",
             isTooSlow)
-        .problems().stream().map(Problem::toString).toList();
+        .problems().stream().map(one -> one.code().word() + " " + one).toList();
   }
 
   @Test
   void tellsWhatLastsAndNotASingleFailure() {
     assertThat(problems(State.RUNNING, 2, false)).isEmpty();
     assertThat(problems(State.IDLE, 3, false))
-        .containsExactly("the handler deploy fails again and again: status 1");
+        .containsExactly("handler_failing the handler deploy fails again and again: status 1");
     assertThat(problems(State.STUCK, 3, true))
         .satisfiesExactly(
-            stuck -> assertThat(stuck).startsWith("the handler deploy is stuck: it ignored"),
-            slow -> assertThat(slow).startsWith("the handler deploy is too slow: more events"));
+            stuck ->
+                assertThat(stuck)
+                    .startsWith("handler_stuck the handler deploy is stuck: it ignored"),
+            slow ->
+                assertThat(slow)
+                    .startsWith("handler_too_slow the handler deploy is too slow: more events"));
   }
 }

@@ -95,8 +95,8 @@ final class ResidentFixture implements AutoCloseable {
   }
 
   /** Returns what the handlers report as wrong. */
-  List<String> problems() {
-    return problems.get().stream().map(Problem::text).toList();
+  List<Problem> problems() {
+    return problems.get();
   }
 
   /** Replaces the handlers as SIGHUP does and keeps the connection. */

@@ -31,6 +31,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.network.api.ConsulApi;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckSpec;
@@ -270,14 +271,15 @@ class DashboardTest {
 
   @Test
   void showsWhatIsWrongBeforeTheSerfAgentHasEverAnswered() throws Exception {
-    found = List.of(Problem.critical(Problem.Kind.AGENT, "the Serf agent does not answer"));
+    found =
+        List.of(Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not answer"));
     List<Problem> unused = problems.look("");
     JsonValue state = state(0);
     while (state.member("problems").isEmpty()) {
       state = state(state.required("index").asLong());
     }
-    assertThat(texts(state, "problems", "problem"))
-        .containsExactly("the Serf agent does not answer");
+    assertThat(texts(state, "problems", "problem")).containsExactly(found.get(0).text());
+    assertThat(texts(state, "problems", "code")).containsExactly("serf_unavailable");
   }
 
   @Test

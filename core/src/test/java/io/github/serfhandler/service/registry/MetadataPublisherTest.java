@@ -25,7 +25,6 @@ import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.legacy.MetadataPublisher;
@@ -116,7 +115,9 @@ class MetadataPublisherTest {
 
     /** Returns the only problem; empty if there is none. */
     String problems() {
-      return publisher.problems().stream().map(Problem::toString).collect(Collectors.joining("; "));
+      return publisher.problems().stream()
+          .map(one -> one.code().word() + " " + one)
+          .collect(Collectors.joining("; "));
     }
 
     void register(String... tags) throws InterruptedException {
@@ -506,7 +507,8 @@ class MetadataPublisherTest {
     node.register("v1");
     assertThat(log.take()).singleElement().asString().contains("set config.sync to on");
     assertThat(node.problems())
-        .startsWith("other nodes do not see the tags and metadata of shop/web: ")
+        .startsWith(
+            "metadata_not_published other nodes do not see the tags and metadata of shop/web: ")
         .contains("set config.sync to on");
     assertThat(node.publisher.publish(now)).isEqualTo(WorkerThread.NEVER);
     assertThat(node.replica.newest(WEB)).isEmpty();

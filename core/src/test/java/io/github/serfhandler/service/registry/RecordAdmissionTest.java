@@ -4,7 +4,9 @@ import static io.github.serfhandler.service.check.Services.ttl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.check.Services;
@@ -148,9 +150,9 @@ class RecordAdmissionTest {
 
   /** A start does not reject settings, because discovery must go on. */
   @ParameterizedTest
-  @CsvSource({"1502, 0, 1500", "140, 4000, 140"})
+  @CsvSource({"1502, 0, 1500, TOO_MANY_INSTANCES", "140, 4000, 140, METADATA_OMITTED"})
   void aNodeThatStartsBeyondALimitSendsWhatFitsAndSaysSo(
-      int count, int length, int sent, @TempDir Path folder) {
+      int count, int length, int sent, ProblemCode code, @TempDir Path folder) {
     try (ToldServices told = new ToldServices(services, folder)) {
       List<LocalService> all = configured(count, "x".repeat(length));
       services.configure(all);
@@ -158,6 +160,7 @@ class RecordAdmissionTest {
       assertThat(told.all()).hasSize(sent);
       assertThat(services.recordProblems())
           .singleElement()
+          .returns(code, Problem::code)
           .matches(one -> one.severity() == Severity.CRITICAL);
       assertThat(services.excess(all)).as("a reload that makes nothing worse").isEmpty();
       services.configure(all.subList(0, 100));

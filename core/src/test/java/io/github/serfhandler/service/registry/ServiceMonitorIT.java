@@ -13,6 +13,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.CheckState;
@@ -108,7 +109,8 @@ class ServiceMonitorIT {
     assertThat(monitor.problems())
         .containsExactly(
             Problem.warning(
-                    Problem.Kind.SERVICE, "registered, but not announced: shop/db at late.example")
+                    ProblemCode.ADDRESS_UNRESOLVED,
+                    "registered, but not announced: shop/db at late.example")
                 .because("its host name cannot be resolved")
                 .fix("add the name to DNS, or register an IP address"));
     services.registrar().move("db", "late.example", null, service -> true);

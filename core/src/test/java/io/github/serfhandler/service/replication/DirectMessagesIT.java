@@ -14,6 +14,7 @@ import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.StreamGap;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
@@ -168,7 +169,12 @@ class DirectMessagesIT {
       awaitWay(a, b);
       await()
           .untilAsserted(
-              () -> assertThat(a.messages.problems().toString()).contains("event_handlers"));
+              () ->
+                  assertThat(a.messages.problems())
+                      .filteredOn(one -> one.code() == ProblemCode.EVENTS_BLOCKED)
+                      .singleElement()
+                      .asString()
+                      .contains("event_handlers"));
       a.clock.addAndGet(Duration.ofHours(1).toNanos());
       assertThat(a.messages.hasFailed()).isFalse();
       assertThat(a.messages.works()).isTrue();

@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
@@ -111,6 +113,7 @@ class DirectMessagesTest {
     assertThat(messages.works()).isFalse();
     assertThat(messages.problems())
         .singleElement()
+        .returns(ProblemCode.DIRECT_MESSAGES_FAILING, Problem::code)
         .asString()
         .contains("cannot ping the Serf agent at TCP port " + port.number() + " of 127.0.0.1");
     assertThat(messages.hasFailed()).isFalse();

@@ -13,6 +13,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.replication.MissingRecords.Cause;
 import io.github.serfhandler.testing.RecordingLog;
 import java.time.Duration;
@@ -63,6 +64,7 @@ class MissingRecordsTest {
     assertThat(after(29)).isEmpty();
     assertThat(after(1))
         .singleElement()
+        .returns(ProblemCode.RECORD_MISSING, Problem::code)
         .asString()
         .contains("incomplete service data from web1", "allow TCP and UDP");
     assertThat(after(1)).extracting(Problem::severity).containsExactly(Severity.WARNING);

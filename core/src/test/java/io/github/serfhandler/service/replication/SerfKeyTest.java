@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.client.KeyResponse;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testing.RecordingLog;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -129,7 +131,11 @@ class SerfKeyTest {
     Path file = folder.resolve(".serf-handler/serf-key.json");
     Path obstacle = Files.createDirectories(file.resolve("obstacle")); // Stops root, too.
     migrate();
-    assertThat(key.problems()).singleElement().asString().contains(file.toString());
+    assertThat(key.problems())
+        .singleElement()
+        .returns(ProblemCode.SERF_KEY_EXPOSED, Problem::code)
+        .asString()
+        .contains(file.toString());
     Files.delete(obstacle);
     Files.delete(file);
     assertThat(key.problems()).isEmpty();

@@ -4,6 +4,8 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.replication.RecordFleet.Peer;
 import io.github.serfhandler.service.replication.RecordedService.State;
 import java.time.Duration;
@@ -117,6 +119,7 @@ class TcpFallbackTest {
     assertCompleteAfter(Duration.ofMinutes(1));
     assertThat(reader.exchange().transportProblems())
         .singleElement()
+        .returns(ProblemCode.UDP_BLOCKED, Problem::code)
         .satisfies(note -> assertThat(note.toString()).contains("TCP", "UDP to n0"));
 
     fleet.pathMtu = (from, to) -> Integer.MAX_VALUE;

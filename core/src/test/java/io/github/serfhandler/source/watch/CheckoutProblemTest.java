@@ -2,6 +2,8 @@ package io.github.serfhandler.source.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.source.Checkout;
 import io.github.serfhandler.testing.RecordingLog;
 import java.time.Duration;
@@ -32,6 +34,7 @@ class CheckoutProblemTest {
     failFor(Duration.ofHours(1), "git fetch fails: no route");
     assertThat(problem.problems())
         .singleElement()
+        .returns(ProblemCode.SOURCE_OUTDATED, Problem::code)
         .satisfies(
             found -> {
               assertThat(found)

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.source.DeletePolicy;
 import io.github.serfhandler.source.SourceException;
 import io.github.serfhandler.source.directory.ManualDirectorySource;
@@ -165,6 +166,7 @@ class DirectoryWithoutKeysTest {
     assertThat(settle()).isEqualTo("[]");
     assertThat(node.follower.ignoredFiles(Set.of("blog", "shop", "mail")))
         .allMatch(Problem::isNote)
+        .allMatch(one -> one.code() == ProblemCode.SOURCE_FILES_IGNORED)
         .extracting(Problem::about)
         .containsExactlyInAnyOrder("shop", "mail");
   }

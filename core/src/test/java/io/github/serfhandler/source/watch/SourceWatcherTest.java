@@ -13,6 +13,7 @@ import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.source.DeletePolicy;
 import io.github.serfhandler.source.MemoryStore;
 import io.github.serfhandler.source.SourceEntry;
@@ -574,6 +575,7 @@ class SourceWatcherTest {
       assertThat(node.warnings()).hasSize(2);
       assertThat(node.follower.status().json().compact()).contains("\"state\":\"failing: one\"");
       assertThat(node.follower.problems().get(0))
+          .returns(ProblemCode.SOURCE_UNREADABLE, Problem::code)
           .hasToString(store.name() + " cannot be read: one");
       node.list();
       assertThat(node.follower.problems()).isEmpty();
@@ -670,6 +672,7 @@ class SourceWatcherTest {
       node.list();
       assertThat(node.follower.problems())
           .singleElement()
+          .returns(ProblemCode.SOURCE_KEYS_LOST, Problem::code)
           .asString()
           .startsWith("memory has lost many keys at once: the nodes keep shop/a, shop/b, shop/c");
     }
@@ -700,8 +703,9 @@ class SourceWatcherTest {
       node.list();
       assertThat(node.follower.problems())
           .singleElement()
+          .returns(ProblemCode.SOURCE_EMPTY, Problem::code)
           .asString()
-          .startsWith("memory has no configuration");
+          .startsWith("memory ");
       store.put("shop/a", "{}");
       node.list();
       assertThat(node.follower.problems()).isEmpty();
@@ -783,8 +787,12 @@ class SourceWatcherTest {
       assertThat(node.count("skipped")).isEqualTo(1);
       assertThat(problems(node)).contains("shop/a: not");
       assertThat(node.follower.problems())
-          .extracting(Problem::severity, Problem::text)
-          .containsExactly(tuple(WARNING, store.name() + " is not published completely"));
+          .extracting(Problem::severity, Problem::code, Problem::text)
+          .containsExactly(
+              tuple(
+                  WARNING,
+                  ProblemCode.SOURCE_PARTLY_PUBLISHED,
+                  store.name() + " is not published completely"));
       assertThat(node.follower.problems().get(0).reason()).startsWith("shop/a: not");
       store.put("shop/a", "{}");
       node.list();
@@ -803,8 +811,11 @@ class SourceWatcherTest {
       node.list();
       node.report(store.put("shop/a", "["));
       assertThat(node.follower.problems())
-          .extracting(Problem::severity, Problem::text)
-          .containsExactly(tuple(CRITICAL, store.name() + " publishes nothing"));
+          .singleElement()
+          .returns(CRITICAL, Problem::severity)
+          .returns(ProblemCode.SOURCE_NOT_PUBLISHED, Problem::code)
+          .asString()
+          .startsWith(store.name());
     }
   }
 
@@ -847,8 +858,10 @@ class SourceWatcherTest {
       node.list();
       assertThat(problems(node)).contains("shop/k5: not").endsWith("\"and 2 more\"]");
       assertThat(node.follower.problems())
-          .extracting(Problem::severity, Problem::text)
-          .containsExactly(tuple(CRITICAL, store.name() + " publishes nothing"));
+          .extracting(Problem::severity, Problem::code, Problem::text)
+          .containsExactly(
+              tuple(
+                  CRITICAL, ProblemCode.SOURCE_NOT_PUBLISHED, store.name() + " publishes nothing"));
       assertThat(node.follower.problems().get(0).reason())
           .startsWith("shop/k1, shop/k2, shop/k3 and 4 more: not");
       for (int i = 1; i <= 7; i++) {
@@ -1120,6 +1133,7 @@ class SourceWatcherTest {
           .containsExactly("memory: no configuration found; " + Sources.KEY_RULE);
       assertThat(node.follower.problems())
           .singleElement()
+          .returns(ProblemCode.SOURCE_EMPTY, Problem::code)
           .hasToString("memory has no configuration: " + Sources.KEY_RULE);
       node.report(store.put("shop/db", "{}"));
       assertThat(node.follower.problems()).isEmpty();

@@ -1,6 +1,7 @@
 package io.github.serfhandler.source.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.catalog.Catalog;
@@ -18,6 +19,7 @@ import io.github.serfhandler.config.publish.Broadcaster;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.source.DeletePolicy;
 import io.github.serfhandler.source.MemoryStore;
 import io.github.serfhandler.testing.RecordingLog;
@@ -75,8 +77,9 @@ class SourcesTest {
               Optional.empty()));
       await().until(() -> !sources.problems().isEmpty());
       assertThat(sources.problems())
-          .extracting(Problem::text)
-          .containsExactly("no node has the keys of shpo");
+          .extracting(Problem::code, Problem::text)
+          .containsExactly(
+              tuple(ProblemCode.PRODUCT_WITHOUT_NODES, "no node has the keys of shpo"));
       assertThat(log.lines())
           .anyMatch(line -> line.contains("the product charts, so no node has its keys; check"))
           .anyMatch(line -> line.contains("the product shpo, so no node has its keys; did you"));

@@ -1,4 +1,4 @@
-package io.github.serfhandler.util;
+package io.github.serfhandler.problem;
 
 /**
  * A log message that {@code status} also shows for a while. Immutable.
@@ -7,23 +7,24 @@ package io.github.serfhandler.util;
  * be derived, such as a dropped event. Log it as an object, so that the logger can recognise it:
  *
  * <pre>{@code
- * log.log(Level.WARNING, Incident.loss("events were lost", count + " events arrived too fast"));
+ * log.log(Level.WARNING, Incident.loss(ProblemCode.EVENTS_LOST, "events were lost", details));
  * }</pre>
  *
+ * @param code the code of the problem that {@code status} shows
  * @param isLoss whether data or work was lost; otherwise a fallback made up for the fault
  * @param summary the text for {@code status}. Other nodes receive it, so it must not quote file
  *     contents or program output
  * @param message the text for the log
  */
-public record Incident(boolean isLoss, String summary, String message) {
+public record Incident(ProblemCode code, boolean isLoss, String summary, String message) {
   /** Creates an incident that {@code status} shows as a warning. */
-  public static Incident loss(String summary, String message) {
-    return new Incident(/* isLoss= */ true, summary, message);
+  public static Incident loss(ProblemCode code, String summary, String message) {
+    return new Incident(code, /* isLoss= */ true, summary, message);
   }
 
   /** Creates an incident that {@code status} shows as a note. */
-  public static Incident fallback(String summary, String message) {
-    return new Incident(/* isLoss= */ false, summary, message);
+  public static Incident fallback(ProblemCode code, String summary, String message) {
+    return new Incident(code, /* isLoss= */ false, summary, message);
   }
 
   @Override
