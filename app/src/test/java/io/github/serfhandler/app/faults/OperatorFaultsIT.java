@@ -8,6 +8,7 @@ import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.faults.Host.Output;
 import io.github.serfhandler.app.faults.OperatorFleet.Place;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,18 +66,19 @@ class OperatorFaultsIT {
   /**
    * A problem that must be named.
    *
-   * @param head a pattern for severity, nodes and text
+   * @param head a pattern for the severity, the nodes and the values in the text
    * @param details the cause and the remedy
    */
-  private record Named(String head, String... details) {
-    boolean is(Problem problem) {
-      return Views.head(problem).matches(head)
+  private record Named(ProblemCode code, String head, String... details) {
+    boolean is(Problem problem, boolean hasCode) {
+      return (!hasCode || problem.code() == code)
+          && Views.head(problem).matches(head)
           && List.of(details).stream().allMatch(problem.toString()::contains);
     }
 
     @Override
     public String toString() {
-      return head + " " + List.of(details);
+      return code.word() + " " + head + " " + List.of(details);
     }
   }
 
@@ -121,27 +123,32 @@ class OperatorFaultsIT {
             Map<Host, List<Problem>> shown = new HashMap<>();
             pages.forEach(host -> Views.page(host).ifPresent(all -> shown.put(host, all)));
             for (Host host : pages) {
-              check("the page", host, shown.get(host));
+              check("the page", host, shown.get(host), /* hasCodes= */ true);
               assertThat(Views.metrics(host))
                   .as("the metrics on " + host.name())
                   .contains(shown.get(host).stream().map(Views::head).toList());
-              check("the metrics for alerts", host, Views.alerts(host));
+              check("the metrics for alerts", host, Views.alerts(host), /* hasCodes= */ false);
             }
           });
       long seconds = Duration.ofNanos(System.nanoTime() - begin).toSeconds();
       for (Host host : fleet.hosts()) {
-        Waiting.until("status", () -> check("status", host, Views.status(host)));
+        Waiting.until(
+            "status", () -> check("status", host, Views.status(host), /* hasCodes= */ true));
       }
       Waiting.until("other commands", more::run);
       return seconds;
     }
 
-    private void check(String view, Host host, List<Problem> problems) {
+    private void check(String view, Host host, List<Problem> problems, boolean hasCodes) {
       List<Named> expected = others.getOrDefault(host, everywhere);
       assertThat(problems)
           .as("%s on %s, for %s", view, host.name(), expected)
           .hasSameSizeAs(expected)
-          .matches(all -> expected.stream().allMatch(one -> all.stream().anyMatch(one::is)));
+          .matches(
+              all ->
+                  expected.stream()
+                      .allMatch(
+                          one -> all.stream().anyMatch(problem -> one.is(problem, hasCodes))));
     }
   }
 
@@ -186,7 +193,8 @@ class OperatorFaultsIT {
 
   private static Named silent() {
     return new Named(
-        "critical web2: serf-handler does not answer",
+        ProblemCode.DAEMON_UNAVAILABLE,
+        "critical web2: .*",
         "it has ended, hangs, or Serf rejects its key",
         "start it if it was stopped, or give it the rpc_auth of its Serf agent",
         "there: systemctl status serf-handler");
@@ -222,7 +230,8 @@ class OperatorFaultsIT {
         },
         new Reading(
                 new Named(
-                    "warning web2: shop/web is out of service",
+                    ProblemCode.INSTANCE_UNHEALTHY,
+                    "warning web2: .*shop/web.*",
                     "500",
                     "2 of 3 in use",
                     "serf-handler why shop/web"))
@@ -244,7 +253,8 @@ class OperatorFaultsIT {
   void namesACutBetweenTwoMachines(Trial trial) {
     Named reach =
         new Named(
-            "warning lb1: HAProxy reaches 2 of 3 instances of shop/web",
+            ProblemCode.INSTANCE_UNREACHABLE,
+            "warning lb1: HAProxy .*2 of 3.*shop/web.*",
             "web2: no answer",
             "check the network");
     cause(
@@ -266,7 +276,8 @@ class OperatorFaultsIT {
         () -> operated.listen(operated.web(2), "127.0.0.1:8080"),
         new Reading(
             new Named(
-                "warning web2: shop/web is out of service",
+                ProblemCode.INSTANCE_UNHEALTHY,
+                "warning web2: .*shop/web.*",
                 "it works at localhost alone",
                 "2 of 3 in use")),
         () -> operated.listen(operated.web(2), "8080"));
@@ -281,7 +292,8 @@ class OperatorFaultsIT {
         () -> fleet.webs().forEach(web -> operated.listen(web, "127.0.0.1:8080")),
         new Reading(
             new Named(
-                "critical " + WEB_SERVERS + ": no instance of shop/web is in service",
+                ProblemCode.SERVICE_DOWN,
+                "critical " + WEB_SERVERS + ": .*shop/web.*",
                 "it works at localhost alone",
                 "3 of 3 still get requests")),
         () -> fleet.webs().forEach(web -> operated.listen(web, "8080")));
@@ -301,7 +313,8 @@ class OperatorFaultsIT {
         },
         new Reading(
                 new Named(
-                    "critical lb1: HAProxy reaches 0 of 3 instances of shop/web",
+                    ProblemCode.INSTANCE_UNREACHABLE,
+                    "critical lb1: HAProxy .*0 of 3.*shop/web.*",
                     WEB_SERVERS + ": no answer",
                     "open its port in the firewall"))
             .and(
@@ -328,7 +341,8 @@ class OperatorFaultsIT {
     cause(
         trial,
         fleet.haproxy()::stop,
-        new Reading(new Named("critical lb1: HAProxy does not run", "systemctl start haproxy")),
+        new Reading(
+            new Named(ProblemCode.HAPROXY_DOWN, "critical lb1: .*", "systemctl start haproxy")),
         fleet::startHaproxy);
   }
 
@@ -339,7 +353,11 @@ class OperatorFaultsIT {
         trial,
         () -> shell(web2, "cat /dev/zero >conf/ballast || true"),
         new Reading(
-            new Named("warning web2: the disk of .* is nearly full", " MiB are free", "make room")),
+            new Named(
+                ProblemCode.DISK_NEARLY_FULL,
+                "warning web2: the disk of .* is nearly full",
+                " MiB are free",
+                "make room")),
         () -> shell(web2, "rm conf/ballast"));
   }
 
@@ -354,7 +372,8 @@ class OperatorFaultsIT {
         },
         new Reading(
             new Named(
-                "warning web2: shop/limits is out of date",
+                ProblemCode.KEY_OUTDATED,
+                "warning web2: .*shop/limits.*",
                 "/rate must be a number",
                 "limits.schema.json",
                 "publish a value that it accepts")),
@@ -373,7 +392,8 @@ class OperatorFaultsIT {
         () -> web2.write("peers.tmpl", OperatorFleet.TEMPLATE.replace("n.name", "n.nmae")),
         new Reading(
             new Named(
-                "critical web2: peers.txt is out of date",
+                ProblemCode.FILE_OUTDATED,
+                "critical web2: .*peers.txt.*",
                 "peers.tmpl: line 1",
                 "nmae",
                 "correct the name, or append | default(\"\") if the value is optional")),
@@ -389,7 +409,10 @@ class OperatorFaultsIT {
         fleet.etcd()::stop,
         new Reading(
             new Named(
-                "critical admin1: etcd .* cannot be read", "no connection", "does etcd run there")),
+                ProblemCode.SOURCE_UNREADABLE,
+                "critical admin1: etcd .*",
+                "no connection",
+                "does etcd run there")),
         fleet.etcd()::start);
   }
 
@@ -400,8 +423,10 @@ class OperatorFaultsIT {
     cause(
         trial,
         () -> restartSerf(web2, "\"encrypt_key\": \"" + "A".repeat(43) + "=\","),
-        new Reading(new Named("warning web2: node failed", "2 of 3 in use", "encrypt_key"))
-            .on(web2, new Named("critical web2: this node sees no other", "encrypt_key")),
+        new Reading(
+                new Named(
+                    ProblemCode.NODE_FAILED, "warning web2: .*", "2 of 3 in use", "encrypt_key"))
+            .on(web2, new Named(ProblemCode.NODE_ISOLATED, "critical web2: .*", "encrypt_key")),
         () -> restartSerf(web2, ""));
   }
 
@@ -424,7 +449,8 @@ class OperatorFaultsIT {
         },
         new Reading(
             new Named(
-                "critical .*: two machines have the name web2",
+                ProblemCode.NODE_NAME_CONFLICT,
+                "critical .*: .*web2.*",
                 web2.address(),
                 clone.address(),
                 "give one of them another name")),
@@ -454,7 +480,8 @@ class OperatorFaultsIT {
             .on(
                 web2,
                 new Named(
-                    "critical (web2)?: the Serf agent does not answer",
+                    ProblemCode.SERF_UNAVAILABLE,
+                    "critical (web2)?: .*",
                     "requires an auth key",
                     "use the value of its rpc_auth")),
         () -> restartSerf(web2, ""));
@@ -476,6 +503,7 @@ class OperatorFaultsIT {
         },
         new Reading(
                 new Named(
+                    ProblemCode.CERT_EXPIRED,
                     "critical admin1: the certificate of the API has expired",
                     "it is valid until",
                     admin1.here("renew FOLDER/api.pem")))
@@ -497,11 +525,17 @@ class OperatorFaultsIT {
         web2.serf()::stop,
         new Reading(
                 new Named(
-                    "warning web2: node failed", "2 of 3 in use", "start its Serf agent again"))
+                    ProblemCode.NODE_FAILED,
+                    "warning web2: .*",
+                    "2 of 3 in use",
+                    "start its Serf agent again"))
             .on(
                 web2,
                 new Named(
-                    "critical (web2)?: the Serf agent does not answer", "127.0.0.1:7373", "start")),
+                    ProblemCode.SERF_UNAVAILABLE,
+                    "critical (web2)?: .*",
+                    "127.0.0.1:7373",
+                    "start")),
         web2.serf()::start);
   }
 
@@ -521,7 +555,8 @@ class OperatorFaultsIT {
         },
         new Reading(
             new Named(
-                "warning admin1: directory .* is out of date",
+                ProblemCode.SOURCE_OUTDATED,
+                "warning admin1: directory .*",
                 "git fetch fails",
                 "does not appear to be a git repository",
                 "run: ")),
@@ -540,9 +575,8 @@ class OperatorFaultsIT {
         () -> fleet.webs().forEach(web -> web.host().command("drain", "shop/web").assertDone()),
         new Reading(
                 new Named(
-                    "warning "
-                        + WEB_SERVERS
-                        + ": all instances of shop/web are drained, so they stay in use",
+                    ProblemCode.SERVICE_DRAINED,
+                    "warning " + WEB_SERVERS + ": .*shop/web.*",
                     "3 of 3 in use",
                     "serf-handler undrain shop/web"))
             .and(() -> assertThat(why()).contains("shop/web: 3 of 3 in use")),

@@ -62,7 +62,9 @@ final class Views {
                     .toList());
   }
 
-  /** Returns the problems with cause and remedy, as an alert has them from the metrics. */
+  /**
+   * Returns the problems as an alert has them from the metrics: with cause and remedy, but no code.
+   */
   static List<Problem> alerts(Host host) {
     return get(host, "/metrics")
         .orElse("")

@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
@@ -8,6 +9,7 @@ import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.SerfCluster;
@@ -153,13 +155,15 @@ class ClusterProblemsIT {
   }
 
   /** Waits until this is the only problem in the status file and in {@code status}. */
-  private static void awaitProblem(String text) {
+  private static void awaitProblem(ProblemCode code, String node, String... values) {
     Waiting.until(
         "the problem",
         () -> {
           String metrics = metrics(); // The daemon checks other nodes only while it is observed.
-          assertThat(problems()).extracting(Problem::text).containsExactly(text);
-          assertThat(metrics).contains("problem=\"" + text + "\"");
+          List<Problem> problems = problems();
+          assertThat(problems).hasSize(1);
+          Problem problem = find(problems, code, List.of(node), values);
+          assertThat(metrics).contains("problem=\"" + problem.text() + "\"");
         });
     // A node that is briefly busy is reported as a problem too.
     Waiting.until(
@@ -167,10 +171,29 @@ class ClusterProblemsIT {
         () -> {
           Run status = Run.of(on(here, "status", "--format=json"));
           assertThat(status.status()).isEqualTo(1);
-          assertThat(JsonValue.parse(status.out()).asArray())
-              .extracting(one -> one.required("problem").asText())
-              .containsExactly(text);
+          assertThat(parse(status))
+              .containsExactly(find(parse(status), code, List.of(node), values));
         });
+  }
+
+  private static List<Problem> parse(Run status) {
+    return JsonValue.parse(status.out()).asArray().elements().stream().map(Problem::parse).toList();
+  }
+
+  private static List<Problem> status(SerfNode node) {
+    return parse(Run.of(on(node, "status", "--format=json")));
+  }
+
+  /** Returns the only problem with this code, and asserts its nodes and the values in its text. */
+  private static Problem find(
+      List<Problem> problems, ProblemCode code, List<String> nodes, String... values) {
+    List<Problem> found = problems.stream().filter(one -> one.code() == code).toList();
+    assertThat(found)
+        .as("%s in %s", code, problems)
+        .extracting(Problem::nodes)
+        .containsExactly(nodes);
+    assertThat(values).allSatisfy(value -> assertThat(found.get(0).text()).contains(value));
+    return found.get(0);
   }
 
   @Test
@@ -183,13 +206,20 @@ class ClusterProblemsIT {
           "the failed reachability check",
           () -> {
             Run status = Run.of(on(spare, "status"));
+            Problem problem =
+                find(
+                    status(spare),
+                    ProblemCode.INSTANCE_UNREACHABLE,
+                    List.of("here"),
+                    "1 of 2",
+                    "shop/web");
             assertThat(status.out())
-                .startsWith("warning   here: reaches 1 of 2 instances of shop/web")
+                .startsWith("warning   here: " + problem.text())
                 .contains("remote: connection refused", "let it listen on all addresses");
             assertThat(status.status()).isEqualTo(1);
             assertThat(metrics()).contains("kind=\"reach\"");
             assertThat(Run.of(on(spare, "why", "shop/web", "remote")).out())
-                .contains("here: reaches 1 of 2 instances of shop/web");
+                .contains("here: " + problem.text());
           });
       try (ServerSocket instance = listen(closedPort)) {
         assertThat(instance.isBound()).isTrue();
@@ -203,7 +233,7 @@ class ClusterProblemsIT {
   @Test
   void reportsAKilledDaemonAndWaitsForItsRestart() {
     int unused = remoteDaemon.signal("KILL").status();
-    awaitProblem("serf-handler does not answer");
+    awaitProblem(ProblemCode.DAEMON_UNAVAILABLE, "remote");
     assertThat(programs.run(on(here, "status", "--wait", "--timeout=1s")).status()).isEqualTo(1);
 
     // As after an upgrade, the daemon starts while the command is waiting.
@@ -218,13 +248,15 @@ class ClusterProblemsIT {
   void reportsANodeThatDidNotRejoinAfterARestart() {
     spare.leave();
     spare.restart();
-    assertThat(Run.of(on(spare, "status")).out()).contains("spare: this node sees no other");
-    awaitProblem("Serf runs there, but apart from this cluster");
+    assertThat(status(spare))
+        .extracting(Problem::code, Problem::nodes)
+        .contains(tuple(ProblemCode.NODE_ISOLATED, List.of("spare")));
+    awaitProblem(ProblemCode.NODE_NOT_JOINED, "spare");
     Waiting.until(
         "the status on the isolated node",
         () ->
-            assertThat(Run.of(on(spare, "status")).out())
-                .contains("spare: this node sees no other", "serf join " + here.host()));
+            assertThat(find(status(spare), ProblemCode.NODE_ISOLATED, List.of("spare")).remedy())
+                .contains("serf join " + here.host()));
 
     spare.join(here);
     awaitHealthyCluster();
@@ -237,8 +269,14 @@ class ClusterProblemsIT {
     try {
       Files.writeString(settings, original.replace("[shop/web]", "[shop/web, shop/db]"));
       localDaemon.signal("HUP");
-      awaitProblem("shop/db is required here, but has no instance");
-      assertThat(Run.of(on(spare, "status")).out()).contains("critical  here: shop/db is required");
+      awaitProblem(
+          ProblemCode.REQUIRED_SERVICE_MISSING,
+          "here",
+          "shop/db is required here, but has no instance");
+      assertThat(
+              find(status(spare), ProblemCode.REQUIRED_SERVICE_MISSING, List.of("here"), "shop/db")
+                  .severity())
+          .isEqualTo(Problem.Severity.CRITICAL);
     } finally {
       Files.writeString(settings, original);
       localDaemon.signal("HUP");
@@ -247,7 +285,7 @@ class ClusterProblemsIT {
 
   @Test
   void reportsAMemberWhoseRecordNeverArrives() {
-    String text = "incomplete service data from silent";
+
     SerfNode silent =
         serf.start(
             SerfOptions.named("silent").withTag("svc", "shop/mail").withTag("record", "unknown"));
@@ -256,8 +294,10 @@ class ClusterProblemsIT {
       Waiting.until(
           "the missing record",
           () -> {
-            assertThat(metrics()).contains("problem=\"" + text + "\"");
-            assertThat(Run.of(on(spare, "status")).out()).contains("here, remote, spare: " + text);
+            String metrics = metrics();
+            List<String> all = List.of("here", "remote", "spare");
+            String text = find(status(spare), ProblemCode.RECORD_MISSING, all, "silent").text();
+            assertThat(metrics).contains("problem=\"" + text + "\"");
             assertThat(Run.of(on(here, "doctor")).out()).contains(text);
           });
     } finally {
@@ -268,7 +308,7 @@ class ClusterProblemsIT {
   @Test
   void reportsAnInstanceWhoseHealthCheckFails() throws IOException {
     localInstance.close();
-    awaitProblem("shop/web is out of service");
+    awaitProblem(ProblemCode.INSTANCE_UNHEALTHY, "here", "shop/web");
 
     localInstance = listen(LOCAL_PORT);
     awaitHealthyCluster();

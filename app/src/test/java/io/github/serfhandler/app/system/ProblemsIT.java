@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
@@ -9,6 +10,7 @@ import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.SerfCluster;
@@ -166,20 +168,30 @@ class ProblemsIT {
         .body();
   }
 
-  /** Waits until the faulty node reports exactly these problems, and the healthy node none. */
-  private void awaitProblems(List<String> texts, String... reasons) {
+  /**
+   * Waits until the faulty node reports exactly these problems, and the healthy node none.
+   *
+   * @param expected the code of each problem, and what its text must contain
+   */
+  private void awaitProblems(Map<ProblemCode, String> expected, String... reasons) {
     // The reason of a problem can change between two reads.
     Waiting.until(
         "the problems and their reasons",
         () -> {
           List<Problem> problems = problems(temp);
-          assertThat(problems).extracting(Problem::text).containsExactlyInAnyOrderElementsOf(texts);
+          assertThat(problems)
+              .extracting(Problem::code)
+              .containsExactlyInAnyOrderElementsOf(expected.keySet());
           assertThat(problems.toString()).contains(reasons);
-          Run doctor = Run.of("doctor", configOption());
+          Run doctor = Run.of("doctor", "--format=json", configOption());
           assertThat(doctor.status()).isEqualTo(1);
           String metrics = metrics();
           for (Problem problem : problems) {
-            assertThat(doctor.out()).contains(": " + problem.text() + ": " + problem.reason());
+            assertThat(problem.text()).contains(expected.get(problem.code()));
+            assertThat(JsonValue.parse(doctor.out()).asArray())
+                .extracting(
+                    one -> one.required("code").asText(), one -> one.required("finding").asText())
+                .contains(tuple(problem.code().word(), problem.text() + ": " + problem.reason()));
             assertThat(metrics).contains("problem=\"" + problem.text() + "\"");
           }
         });
@@ -210,7 +222,7 @@ class ProblemsIT {
     String settings = "watch.dir: " + source + "\n";
     PackagedProgram daemon = startDaemon(settings);
     awaitProblems(
-        List.of("directory " + source + " publishes nothing"),
+        Map.of(ProblemCode.SOURCE_NOT_PUBLISHED, "directory " + source),
         "shop/bad: not YAML",
         "set config.signing_key_file on this node");
 
@@ -241,7 +253,8 @@ class ProblemsIT {
             "--config=" + shared.resolve("settings.yml"),
             "--signing-key=" + signingKey);
     assertThat(publish.status()).as(publish.toString()).isZero();
-    awaitProblems(List.of("shop/big is missing"), "give both nodes the same peer secret");
+    awaitProblems(
+        Map.of(ProblemCode.KEY_MISSING, "shop/big"), "give both nodes the same peer secret");
 
     write("secret", SECRET + 1);
     daemon.signal("HUP");
@@ -255,7 +268,8 @@ class ProblemsIT {
     faulty.setTags(Map.of("config_peer", "12345", "notes", "x".repeat(468)));
     PackagedProgram daemon = startDaemon("services: [{name: webserver, port: 80}]\n");
     awaitProblems(
-        List.of("other nodes do not see all services of this one"),
+        Map.of(
+            ProblemCode.SERVICE_NOT_ANNOUNCED, "other nodes do not see all services of this one"),
         "cannot announce shop/webserver:80");
 
     faulty.setTag("notes", "");
@@ -268,7 +282,7 @@ class ProblemsIT {
   void reportsEachFileWhoseCheckOrReloadFails() throws Exception {
     PackagedProgram daemon = startDaemon(failingCheckAndReload());
     awaitProblems(
-        List.of("a.cfg is out of date", "the program that reads b.cfg is out of date"),
+        Map.of(ProblemCode.FILE_REJECTED, "a.cfg", ProblemCode.RELOAD_FAILED, "b.cfg"),
         "its check rejects it: unknown keyword foo",
         "no such unit");
 
