@@ -112,11 +112,14 @@ class ArchitectureTest {
           .should()
           .accessTargetWhere(target(name("unmaskedOutput").or(name("unmaskedReason"))));
 
+  /** The two exceptions write Serf's protocol, and share the client's MessagePack writer. */
   @ArchTest
   static final ArchRule ONLY_THE_CLIENT_USES_ITS_INTERNALS =
       noClasses()
           .that()
           .resideOutsideOfPackage(ROOT + "client..")
+          .and()
+          .haveNameNotMatching(".*\\.(SerfMessage|CannedAgent)(\\$.*)?")
           .should()
           .dependOnClassesThat()
           .resideInAPackage(ROOT + "client.internal..");

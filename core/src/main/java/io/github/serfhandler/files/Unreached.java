@@ -1,9 +1,8 @@
 package io.github.serfhandler.files;
 
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;

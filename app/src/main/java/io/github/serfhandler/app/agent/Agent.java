@@ -7,6 +7,7 @@ import io.github.serfhandler.discovery.MembershipPoller;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.handler.dispatch.AgentConnection;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.replication.NodeRecords;
 import io.github.serfhandler.util.HeapTrimmer;
 import io.github.serfhandler.util.WorkerThread;
@@ -22,7 +23,7 @@ import java.util.List;
  */
 final class Agent implements AutoCloseable {
   private static final Problem STALLED =
-      Problem.critical(Problem.Kind.MACHINE, "discovery fails with an internal error")
+      Problem.critical(ProblemCode.DISCOVERY_FAILING, "discovery fails with an internal error")
           .because("files, DNS and the API may be out of date")
           .fix("find the cause in the log of serf-handler on that node");
 

@@ -26,7 +26,7 @@ import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.AgentConnection;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.problem.RecentIncidents;
 import java.io.IOException;
@@ -339,7 +339,7 @@ public final class Daemon {
   private void settingsRejected(RuntimeException e) {
     settingsProblems =
         List.of(
-            Problem.critical(Kind.MACHINE, "the new settings are not in effect")
+            Problem.critical(ProblemCode.SETTINGS_REJECTED, "the new settings are not in effect")
                 .because(oneLine(e))
                 .fix("correct them, then run: systemctl reload serf-handler"));
   }

@@ -40,11 +40,12 @@ final class DoctorCommand {
                 new AgentClient(invocation.settings())::isRunning)
             .examine();
     boolean colour = StandardStreams.outWantsColour(environment);
-    Rows rows = new Rows("result", "subject", "finding", "remedy");
+    Rows rows = new Rows("result", "subject", "finding", "remedy", "code");
     boolean failed = false;
     for (Check check : checks) {
       failed |= check.result() == Findings.Result.FAIL;
-      rows.add(check.result().word(), check.subject(), check.finding(), check.remedy());
+      rows.add(
+          check.result().word(), check.subject(), check.finding(), check.remedy(), check.code());
       if (!invocation.value(Rows.FORMAT)) {
         invocation.printData(line(check, colour));
       }

@@ -5,7 +5,7 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,7 +73,8 @@ public final class MachineProblems {
         settings.failures().stream()
             .map(
                 why ->
-                    Problem.warning(Kind.MACHINE, "a part of the settings has no effect")
+                    Problem.warning(
+                            ProblemCode.SETTING_IGNORED, "a part of the settings has no effect")
                         .because(why)
                         .fix("correct it, then run: systemctl reload serf-handler"))
             .toList();
@@ -111,7 +112,9 @@ public final class MachineProblems {
             : missing.size() + " programs of the settings cannot run";
     return missing.isEmpty()
         ? List.of()
-        : List.of(Problem.warning(Kind.MACHINE, text).because(Names.of(missing, "; ", MAX_SHOWN)));
+        : List.of(
+            Problem.warning(ProblemCode.PROGRAM_MISSING, text)
+                .because(Names.of(missing, "; ", MAX_SHOWN)));
   }
 
   /** Returns which parts of the settings had no effect from the start on. */
@@ -133,12 +136,14 @@ public final class MachineProblems {
       return found; // It is made by the first file.
     } else if (!Files.isWritable(confDir)) {
       found.add(
-          Problem.critical(Kind.MACHINE, "serf-handler cannot write in " + confDir)
+          Problem.critical(
+                  ProblemCode.CONF_DIR_READ_ONLY, "serf-handler cannot write in " + confDir)
               .because("the directory, or its file system, is read-only for this user")
               .fix("correct the owner, the mode or the mount"));
     } else if (free < MIN_MEBIBYTES) {
       found.add(
-          Problem.warning(Kind.MACHINE, "the disk of " + confDir + " is nearly full")
+          Problem.warning(
+                  ProblemCode.DISK_NEARLY_FULL, "the disk of " + confDir + " is nearly full")
               .because(free + " MiB are free; a full disk keeps the old files")
               .fix("make room"));
     }
@@ -150,7 +155,9 @@ public final class MachineProblems {
         .limit(1)
         .map(
             file ->
-                Problem.warning(Kind.MACHINE, "the settings have changed and are not in effect")
+                Problem.warning(
+                        ProblemCode.SETTINGS_CHANGED,
+                        "the settings have changed and are not in effect")
                     .because(
                         "%s was changed after process %d read it"
                             .formatted(file, ProcessHandle.current().pid()))

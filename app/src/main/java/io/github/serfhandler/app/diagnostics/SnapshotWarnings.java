@@ -18,6 +18,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.handler.ScriptSpec;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.util.Names;
@@ -98,7 +99,8 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
       if (!ofInput.isEmpty()) {
         String place = SafeText.escape(file.path().toString());
         found.add(
-            Problem.warning(Problem.Kind.FILE, place + " may be an unrendered template")
+            Problem.warning(
+                    ProblemCode.TEMPLATE_UNRENDERED, place + " may be an unrendered template")
                 .because(SafeText.escape(Names.of(ofInput, "; ", 1))));
       }
     }
@@ -329,7 +331,10 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
       file.renderer().inputWarnings().forEach(text -> warn("%s", SafeText.escape(text)));
       if (!ofFile.isEmpty()) {
         omitted.add(
-            Problem.of(Problem.Severity.NOTE, Problem.Kind.FILE, place + " may leave out services")
+            Problem.of(
+                    Problem.Severity.NOTE,
+                    ProblemCode.SERVICES_OMITTED,
+                    place + " may leave out services")
                 .because(Names.of(ofFile, "; ", 1)));
       }
       for (String name : new TreeSet<>(file.renderer().requested())) {

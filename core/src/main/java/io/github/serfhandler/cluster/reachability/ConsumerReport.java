@@ -1,8 +1,8 @@
 package io.github.serfhandler.cluster.reachability;
 
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.util.Names;
@@ -77,7 +77,7 @@ public record ConsumerReport(
         (isBalancer() ? program + " " : "")
             + "reaches %d of %d instance%s of %s"
                 .formatted(reached, instances, instances == 1 ? "" : "s", service);
-    return Problem.of(severity(users), Kind.REACH, text)
+    return Problem.of(severity(users), ProblemCode.INSTANCE_UNREACHABLE, text)
         .because(reason())
         .fix(remedy())
         .naming(service)

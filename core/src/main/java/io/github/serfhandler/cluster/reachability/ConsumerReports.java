@@ -15,6 +15,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.ArrayList;
@@ -281,7 +282,9 @@ public record ConsumerReports(
     users.forEach(
         (service, nodes) ->
             doubts.add(
-                Problem.warning(Kind.REACH, "a connection to " + service + " has just failed")
+                Problem.warning(
+                        ProblemCode.CONNECTION_FAILED,
+                        "a connection to " + service + " has just failed")
                     .because("an instance restarts, or its port is closed")
                     .fix("see which, there: serf-handler why " + service)
                     .naming(service)

@@ -6,7 +6,7 @@ import io.github.serfhandler.cluster.status.ClusterProblems;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.util.advice.Nearest;
 import java.util.Collection;
@@ -60,7 +60,9 @@ public final class RequiredServices implements SnapshotListener {
 
   private static Problem problem(ServiceName name, Snapshot snapshot) {
     Problem problem =
-        Problem.critical(Kind.SERVICE, name + " is required here, but has no instance")
+        Problem.critical(
+                ProblemCode.REQUIRED_SERVICE_MISSING,
+                name + " is required here, but has no instance")
             .naming(name.toString());
     if (snapshot.catalog().products().contains(name.product())
         && !snapshot.subscription().sees(name.product(), name.service())) {

@@ -5,8 +5,8 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.time.Duration;
@@ -93,7 +93,8 @@ public final class AbsentNodes {
     if (!overdue.isEmpty()) {
       problems.add(
           Problem.warning(
-                  Kind.NODE, "drained and off for more than " + MAX_REBOOT.toMinutes() + " minutes")
+                  ProblemCode.DRAINED_NODE_OVERDUE,
+                  "drained and off for more than " + MAX_REBOOT.toMinutes() + " minutes")
               .because("the machine has not come back as it would after a reboot")
               .fix(
                   "start the machine; if it is gone for good, run: serf force-leave "
@@ -108,7 +109,7 @@ public final class AbsentNodes {
     return drained.isEmpty()
         ? List.of()
         : List.of(
-            Problem.of(Severity.NOTE, Kind.NODE, "away after a drain")
+            Problem.of(Severity.NOTE, ProblemCode.DRAINED_NODE_DOWN, "away after a drain")
                 .because("all services there are drained, as for a reboot")
                 .fix("when it is back, run there: serf-handler undrain")
                 .on(drained));

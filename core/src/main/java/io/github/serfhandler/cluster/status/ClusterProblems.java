@@ -9,7 +9,7 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
@@ -159,7 +159,10 @@ public final class ClusterProblems {
     addTags();
     if (alive > KnownNodes.MAX_NODES) {
       problems.add(
-          Problem.of(Problem.Severity.NOTE, Kind.NODE, "status does not cover all nodes")
+          Problem.of(
+                  Problem.Severity.NOTE,
+                  ProblemCode.STATUS_INCOMPLETE,
+                  "status does not cover all nodes")
               .because(
                   "it queries at most %d of the %d other nodes"
                       .formatted(KnownNodes.MAX_NODES, alive))
@@ -172,7 +175,7 @@ public final class ClusterProblems {
     if (alive > 0 || (failed.isEmpty() && lost.isEmpty())) {
       return false;
     }
-    Problem alone = Problem.critical(Kind.NODE, ALONE).on(List.of(snapshot.self()));
+    Problem alone = Problem.critical(ProblemCode.NODE_ISOLATED, ALONE).on(List.of(snapshot.self()));
     if (lost.isEmpty()) {
       problems.add(alone.because(Names.of(failed) + " failed").fix(PassResult.CUT_OFF_REMEDY));
       return true;
@@ -180,7 +183,7 @@ public final class ClusterProblems {
     long since = evidence.known.since(lost.keySet());
     if (now - since < KnownNodes.JOIN_MILLIS) {
       problems.add(
-          Problem.warning(Kind.NODE, ALONE)
+          Problem.warning(ProblemCode.NODE_ISOLATED, ALONE)
               .because(
                   "its Serf agent has restarted and not yet rejoined " + Names.of(lost.keySet()))
               .fix("wait a few seconds")
@@ -204,7 +207,8 @@ public final class ClusterProblems {
     Map<String, String> apart = evidence.known.apart(now);
     if (!apart.isEmpty()) {
       problems.add(
-          Problem.critical(Kind.NODE, "Serf runs there, but apart from this cluster")
+          Problem.critical(
+                  ProblemCode.NODE_NOT_JOINED, "Serf runs there, but apart from this cluster")
               .because("they were members before, and did not find the others after a restart")
               .fix("unless they belong to another cluster now, run: " + join(apart))
               .on(apart.keySet())
@@ -233,7 +237,7 @@ public final class ClusterProblems {
                 }
               } else if (!service.broken.isEmpty()) {
                 broken.add(
-                    Problem.warning(Kind.SERVICE, name + " is out of service")
+                    Problem.warning(ProblemCode.INSTANCE_UNHEALTHY, name + " is out of service")
                         .because(service.reason(service.broken) + "; " + count)
                         .fix("see each step: serf-handler why " + name)
                         .naming(name)
@@ -243,16 +247,19 @@ public final class ClusterProblems {
                 reduced.add(name + " has " + count);
               }
             });
-    addShort(out, names -> Problem.critical(Kind.SERVICE, outText(names)));
-    addShort(drained, names -> Problem.warning(Kind.SERVICE, drainedText(names)));
+    addShort(out, names -> Problem.critical(ProblemCode.SERVICE_DOWN, outText(names)));
+    addShort(drained, names -> Problem.warning(ProblemCode.SERVICE_DRAINED, drainedText(names)));
     addShort(
-        broken, names -> Problem.warning(Kind.SERVICE, Names.of(names) + " are out of service"));
+        broken,
+        names ->
+            Problem.warning(
+                ProblemCode.INSTANCE_UNHEALTHY, Names.of(names) + " are out of service"));
     Set<String> others = new TreeSet<>(failed);
     lost.forEach(
         (nodes, names) -> {
           others.removeAll(nodes);
           problems.add(
-              Problem.critical(Kind.SERVICE, outText(names))
+              Problem.critical(ProblemCode.SERVICE_DOWN, outText(names))
                   .because(nodes.size() == 1 ? "its node failed" : "all its nodes failed")
                   .fix(remedy(nodes))
                   .naming(names.size() == 1 ? names.get(0) : "")
@@ -263,7 +270,9 @@ public final class ClusterProblems {
     problems.addAll(AbsentNodes.ofDrained(rebooting, evidence.known, now));
     if (!others.isEmpty()) {
       Problem failure =
-          isMajority() ? Problem.critical(Kind.NODE, FAILED) : Problem.warning(Kind.NODE, FAILED);
+          isMajority()
+              ? Problem.critical(ProblemCode.NODE_FAILED, FAILED)
+              : Problem.warning(ProblemCode.NODE_FAILED, FAILED);
       problems.add(
           failure
               .because(reduced.isEmpty() ? "no service is affected" : Names.of(reduced))
@@ -331,8 +340,8 @@ public final class ClusterProblems {
                 : count);
     Problem problem =
         service.isInUse()
-            ? Problem.warning(Kind.SERVICE, drainedText(List.of(name)))
-            : Problem.critical(Kind.SERVICE, outText(List.of(name)));
+            ? Problem.warning(ProblemCode.SERVICE_DRAINED, drainedText(List.of(name)))
+            : Problem.critical(ProblemCode.SERVICE_DOWN, outText(List.of(name)));
     return problem
         .because(
             service.failed.isEmpty() ? reason : Names.of(service.failed) + " failed; " + reason)
@@ -391,7 +400,8 @@ public final class ClusterProblems {
         snapshot.view().retained().stream().filter(one -> one.cause().isOutOfSight()).count();
     if (retained > 0) {
       problems.add(
-          Problem.warning(Kind.GUARD, "files show instances whose nodes are out of sight")
+          Problem.warning(
+                  ProblemCode.GUARD_ACTIVE, "files show instances whose nodes are out of sight")
               .because(
                   "the mass-loss guard keeps "
                       + retained
@@ -408,7 +418,7 @@ public final class ClusterProblems {
     nodes.forEach(
         (finding, names) ->
             problems.add(
-                Problem.warning(Kind.TAGS, "a tag cannot be used")
+                Problem.warning(ProblemCode.TAG_INVALID, "a tag cannot be used")
                     .because(finding)
                     .fix(
                         "correct it in the configuration of the Serf agent there, then run: systemctl kill --kill-who=main -s HUP serf")

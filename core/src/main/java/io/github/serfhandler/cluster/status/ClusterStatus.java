@@ -11,6 +11,7 @@ import io.github.serfhandler.cluster.status.NodeStatus.Keys;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
@@ -214,7 +215,9 @@ public record ClusterStatus(
               nodes.removeIf(node -> tellsWhy(node, product) || !isAlive(node, snapshot));
               if (!nodes.isEmpty()) {
                 problems.add(
-                    Problem.warning(Kind.CONFIG, "configuration of " + product + " is not in sync")
+                    Problem.warning(
+                            ProblemCode.CONFIG_DIVERGED,
+                            "configuration of " + product + " is not in sync")
                         .because("it is not like that of the other nodes")
                         .fix("compare it: serf-handler config status " + product)
                         .naming(product)
@@ -227,7 +230,9 @@ public record ClusterStatus(
               names.removeIf(name -> !isAlive(name, snapshot));
               if (!names.isEmpty()) {
                 problems.add(
-                    Problem.warning(Kind.NODE, "it has lost members that other nodes reach")
+                    Problem.warning(
+                            ProblemCode.NODE_LOST_MEMBERS,
+                            "it has lost members that other nodes reach")
                         .because("failed only there: " + Names.of(names))
                         .fix("check its network")
                         .naming(node)
@@ -238,7 +243,8 @@ public record ClusterStatus(
     Set<String> strangers = strangers();
     if (!strangers.isEmpty()) {
       problems.add(
-          Problem.critical(Kind.CONFIG, "config.fleet is not the same as on the other nodes")
+          Problem.critical(
+                  ProblemCode.FLEET_MISMATCH, "config.fleet is not the same as on the other nodes")
               .because("each side rejects what the other one has signed")
               .fix(
                   "set the same name on all nodes; if two clusters have joined by mistake, give each"
@@ -251,7 +257,7 @@ public record ClusterStatus(
             status.problems().forEach(problem -> problems.add(problem.on(List.of(node))));
             if (status.others() > 0) {
               problems.add(
-                  Problem.warning(Kind.NODE, "has more problems")
+                  Problem.warning(ProblemCode.MORE_PROBLEMS, "has more problems")
                       .fix(NodeStatus.MORE)
                       .naming(node)
                       .on(List.of(node)));
@@ -286,7 +292,7 @@ public record ClusterStatus(
     forgotten.forEach(
         (node, names) ->
             problems.add(
-                Problem.warning(Kind.NODE, ClusterProblems.FAILED)
+                Problem.warning(ProblemCode.NODE_FAILED, ClusterProblems.FAILED)
                     .because("%s lists it; Serf has restarted here since".formatted(node))
                     .fix(
                         "start its Serf agent again; if it is gone for good, run on %s: serf force-leave %s"
@@ -323,13 +329,14 @@ public record ClusterStatus(
     if (!unreachable.isEmpty() && unreachable.size() == others.size()) {
       // A node whose own interface is down does not notice that: its pings are not even sent.
       problems.add(
-          Problem.critical(Kind.NODE, ClusterProblems.ALONE)
+          Problem.critical(ProblemCode.NODE_ISOLATED, ClusterProblems.ALONE)
               .because("Serf takes others for alive, but nothing reaches " + Names.of(unreachable))
               .fix("check its own network")
               .on(List.of(snapshot.self())));
     } else if (!unreachable.isEmpty()) {
       problems.add(
-          Problem.critical(Kind.NODE, "cannot be reached from " + snapshot.self())
+          Problem.critical(
+                  ProblemCode.NODE_UNREACHABLE, "cannot be reached from " + snapshot.self())
               .because("neither serf-handler nor Serf answers, though Serf takes it for alive")
               .fix("check the network between the two")
               .on(unreachable));
@@ -351,7 +358,7 @@ public record ClusterStatus(
    * why, and a restart does not mend a wrong key.
    */
   public static Problem silent(Collection<String> nodes) {
-    return Problem.critical(Kind.NODE, "serf-handler does not answer")
+    return Problem.critical(ProblemCode.DAEMON_UNAVAILABLE, "serf-handler does not answer")
         .because(
             "it has ended, hangs, or Serf rejects its key (rpc.auth); nobody checks the services"
                 + " there, or updates files and configuration")

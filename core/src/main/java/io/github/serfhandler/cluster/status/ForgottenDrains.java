@@ -5,8 +5,8 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
@@ -49,7 +49,7 @@ final class ForgottenDrains {
               notes.add(
                   Problem.of(
                           Severity.NOTE,
-                          Kind.SERVICE,
+                          ProblemCode.DRAIN_FORGOTTEN,
                           "drained for more than a day: " + Names.of(names))
                       .because(reason)
                       .fix(

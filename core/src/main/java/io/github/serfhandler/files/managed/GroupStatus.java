@@ -175,7 +175,9 @@ public record GroupStatus(
           files.isEmpty()
               ? Problem.critical(ProblemCode.COMMAND_FAILING, name + " fails")
                   .because(failure.isEmpty() ? cause : failure)
-              : Problem.critical(ProblemCode.RELOAD_FAILED, "the program that reads " + name + " is out of date")
+              : Problem.critical(
+                      ProblemCode.RELOAD_FAILED,
+                      "the program that reads " + name + " is out of date")
                   .because(cause)
                   .fix("see the log of that program; the reload is tried again"));
     }

@@ -752,7 +752,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     found.addAll(checkout.problems());
     String reason = failureReason;
     if (reason != null) {
-      found.add(Problem.critical(ProblemCode.SOURCE_UNREADABLE, source.name() + " cannot be read").because(reason));
+      found.add(
+          Problem.critical(ProblemCode.SOURCE_UNREADABLE, source.name() + " cannot be read")
+              .because(reason));
     }
     return found;
   }

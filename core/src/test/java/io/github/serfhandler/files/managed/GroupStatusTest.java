@@ -70,7 +70,8 @@ class GroupStatusTest {
             problems(
                 new GroupStatus(
                     name, List.of(), false, "", cause, cause, failure, List.of(), false, NONE)))
-        .containsExactly("command_failing the command for changes of shop/* fails: /bin/x status 1");
+        .containsExactly(
+            "command_failing the command for changes of shop/* fails: /bin/x status 1");
   }
 
   @Test

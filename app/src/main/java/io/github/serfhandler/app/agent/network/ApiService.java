@@ -26,7 +26,7 @@ import io.github.serfhandler.network.metrics.MonitoringRoutes;
 import io.github.serfhandler.network.ui.Dashboard;
 import io.github.serfhandler.network.ui.LocalStatus;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.util.FileFingerprint;
@@ -197,7 +197,7 @@ final class ApiService implements PortService {
         LOG.log(Level.WARNING, "api keeps its old certificate: " + e.getMessage());
         certificateProblems =
             List.of(
-                Problem.warning(Kind.MACHINE, "the API keeps its old certificate")
+                Problem.warning(ProblemCode.CERT_RELOAD_FAILED, "the API keeps its old certificate")
                     .because(String.valueOf(e.getMessage())));
       }
     }
@@ -217,8 +217,8 @@ final class ApiService implements PortService {
     }
     Problem problem =
         end.isAfter(now)
-            ? Problem.warning(Kind.MACHINE, "the certificate of the API expires soon")
-            : Problem.critical(Kind.MACHINE, "the certificate of the API has expired");
+            ? Problem.warning(ProblemCode.CERT_EXPIRING, "the certificate of the API expires soon")
+            : Problem.critical(ProblemCode.CERT_EXPIRED, "the certificate of the API has expired");
     return List.of(
         problem
             .because("it is valid until " + end)

@@ -4,7 +4,7 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.validation.ListenAddress;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Backoff;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
@@ -65,7 +65,8 @@ final class Opener {
       problems =
           List.of(
               Problem.critical(
-                      Kind.MACHINE, "serf-handler cannot listen at " + settings.text(place))
+                      ProblemCode.LISTEN_FAILED,
+                      "serf-handler cannot listen at " + settings.text(place))
                   .because(reason)
                   .fix(fix));
       NetworkServices.LOG.log(

@@ -20,8 +20,8 @@ import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -56,7 +56,7 @@ public final class ClusterStatusCommand {
 
   /** Serf alone does not say whether all is well. */
   private static final Problem NO_HANDLER =
-      Problem.warning(Kind.NODE, "serf-handler runs on none of the nodes")
+      Problem.warning(ProblemCode.NO_DAEMONS, "serf-handler runs on none of the nodes")
           .because("nobody checks the services, or updates files and configuration")
           .fix("start it on each node: systemctl enable --now serf-handler");
 
@@ -148,7 +148,8 @@ public final class ClusterStatusCommand {
       }
       List<Problem> problems = new ArrayList<>(wrongSettings(List.of()));
       problems.add(
-          Problem.critical(Kind.AGENT, "the Serf agent does not answer").because(reason(e)));
+          Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not answer")
+              .because(reason(e)));
       return new ClusterReport(problems, 0, 0, 0, List.of(), ConsumerReports.NONE);
     }
   }
@@ -159,7 +160,9 @@ public final class ClusterStatusCommand {
     return wrong.isEmpty() || known.stream().anyMatch(one -> one.reason().contains(wrong.get(0)))
         ? List.of()
         : List.of(
-            Problem.critical(Kind.MACHINE, "serf-handler does not start here with these settings")
+            Problem.critical(
+                    ProblemCode.SETTINGS_INVALID,
+                    "serf-handler does not start here with these settings")
                 .because(String.join("; ", wrong))
                 .fix("correct them, then run: systemctl reload-or-restart serf-handler"));
   }
