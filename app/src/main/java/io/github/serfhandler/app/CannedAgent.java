@@ -13,11 +13,8 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Answers clients like a Serf agent with three members, with constant bytes. It has no lambdas,
- * because their classes would make the archive larger.
- *
- * <p>It does not parse requests: it searches them for the name of a command and counts them, since
- * a client sends one request at a time and numbers them from 1.
+ * A fake Serf agent for {@link TrainingRun} that reports a cluster of three members with fixed responses. It uses no lambdas, because their classes would enlarge the class archive.
+ * <p>It does not parse requests. It searches each one for a command name and derives the sequence number by counting, since a client sends one request at a time and numbers them from 1.
  */
 final class CannedAgent extends Thread {
   private final ServerSocket listener = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
@@ -34,7 +31,9 @@ final class CannedAgent extends Thread {
     return "127.0.0.1:" + listener.getLocalPort();
   }
 
-  /** Ends this process, as a signal does, when the members have been read so many more times. */
+  /**
+   * Makes this process exit, as if on a signal, after the member list has been read this many more times.
+   */
   void exitAfter(int reads) {
     readsLeft.set(reads);
   }
@@ -50,7 +49,9 @@ final class CannedAgent extends Thread {
     }
   }
 
-  /** Answers one client; its daemon status is that of the agent. */
+  /**
+   * Serves one client. Like the thread that creates it, this is a daemon thread.
+   */
   private final class Connection extends Thread {
     private final Socket socket;
 
@@ -79,14 +80,15 @@ final class CannedAgent extends Thread {
     MsgpackWriter out = header(new MsgpackWriter(), sequence);
     if (request.contains("members")) {
       if (readsLeft.decrementAndGet() == 0) {
-        new Thread(() -> System.exit(0)).start(); // This one still has to answer.
+        // Exit on another thread, because this thread must still send the response.
+        new Thread(() -> System.exit(0)).start();
       }
       out.map(1).string("Members").array(3);
       for (int number = 0; number < 3; number++) {
         member(out, number);
       }
     } else if (request.contains("query")) {
-      // A record of its own, which repeats the header.
+      // The "done" record follows the response and repeats its header.
       header(out, sequence).strings(Map.of("Type", "done", "From", ""));
     } else if (request.contains("stats")) {
       out.map(3).string("agent").strings(Map.of("name", "node0"));

@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The whole of serf-handler as a part of a user's own program, with the user's handlers built in:
+ * Runs serf-handler from your own {@code main} method, with your handlers built in:
  *
  * <pre>{@code
  * public static void main(String[] args) {
@@ -20,23 +20,20 @@ import java.util.Map;
  * }
  * }</pre>
  *
- * <p>Every command is there. Stateless; called by the main thread, once.
+ * <p>All commands are available. Stateless; call it once, from the main thread.
  */
 public final class SerfHandlerProgram {
   private SerfHandlerProgram() {}
 
   /**
-   * Runs the command that the arguments name, and ends the process with its status. Other threads
-   * end with it, and no shutdown hook runs.
-   *
-   * @param args the arguments of the command line
-   * @param providers register the handlers, before those of {@code --handlers}; called again when
-   *     {@code agent} reloads its settings
+   * Runs the command given by the arguments, then halts the process with the command's exit status. Other threads are terminated, and no shutdown hook runs.
+   * @param args the command-line arguments
+   * @param providers register their handlers before those of {@code --handlers}; they are called again when {@code agent} reloads its settings
    */
   public static void run(String[] args, HandlerProvider... providers) {
-    // Other locales may have digits of their own. For this one, Java loads no data.
+    // Other locales may use non-ASCII digits, and Java loads no locale data for this one.
     Locale.setDefault(Locale.Category.FORMAT, Locale.US);
-    // Services may move behind their host names; Java would keep the old addresses for 30 s.
+    // The address of a service's host name may change, and by default Java caches it for 30 s.
     System.setProperty("sun.net.inetaddr.ttl", "5");
     Map<String, String> environment = System.getenv();
     PrintStream err =
@@ -44,7 +41,7 @@ public final class SerfHandlerProgram {
             ? new PrintStream(OutputStream.nullOutputStream())
             : StandardStreams.err();
     int status = cli(List.of(providers), err).run(args);
-    // Not System.exit: after a signal, that would wait for the hook that waits for this thread.
+    // After a signal, System.exit would deadlock with the shutdown hook, which waits for this thread.
     Runtime.getRuntime().halt(status);
   }
 
@@ -58,8 +55,7 @@ public final class SerfHandlerProgram {
   }
 
   /**
-   * Whether Serf started this process for a query. Then standard error is a part of the answer
-   * ({@code invokeEventScript} in Serf's {@code invoke.go}), so nothing may be written there.
+   * Returns whether the Serf agent started this process to handle a query. In that case standard error becomes part of the response ({@code invokeEventScript} in Serf's {@code invoke.go}), so nothing may be written to it.
    */
   private static boolean answersQuery(String[] args, Map<String, String> environment) {
     return args.length > 0

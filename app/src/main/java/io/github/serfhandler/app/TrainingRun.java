@@ -11,19 +11,18 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
- * Runs the commands that must start fast beside a {@link CannedAgent}, so that the JVM can record
- * the classes that they load. Their input comes from {@code scripts/make-archive}. Ends with status
- * 1 if a command fails.
+ * Runs the commands that must start quickly against a {@link CannedAgent}, so that the JVM can record the classes they load in a class archive. Their input comes from {@code scripts/make-archive}. Exits with status 1 if a command fails.
  */
 final class TrainingRun {
-  /** By then the agent has written its files, and has looked again. */
+  /**
+   * Number of member list reads after which the daemon has written its files and polled again.
+   */
   private static final int MEMBER_READS = 8;
 
   private TrainingRun() {}
 
   /**
-   * Runs {@code event}, with {@code members}; {@code agent}, with {@code etcd}; or for {@code
-   * ports} an agent with API and DNS.
+   * Runs the training named by the first argument: {@code event} (includes {@code members}), {@code agent} (includes {@code etcd}), or {@code ports} (the daemon with the API and DNS enabled).
    */
   public static void main(String[] args) throws IOException {
     String command = args[0];
@@ -34,17 +33,18 @@ final class TrainingRun {
     try {
       new Socket(InetAddress.getLoopbackAddress(), port).close();
     } catch (IOException e) {
-      // Where an image is made, this interface may be down. Each command would wait for the agent.
+      // The loopback interface may be down during an image build. Every command would then wait for the Serf agent.
       Runtime.getRuntime().halt(1);
     }
     // An installed program reads a settings file at every start.
     Path settings = Path.of(System.getenv("SERF_HANDLER_CONFIG"));
     Files.writeString(settings, "# Comment.\nrpc: {addr: '" + address + "', timeout: 10s}\n");
-    // With flags and without: a class that is not in the archive costs 3 ms, to open the jar.
+    // Run with and without flags: a class missing from the archive costs 3 ms to open the jar.
     String rpcAddr = "--rpc-addr=" + address;
     String confDir = "--conf-dir=" + System.getenv("SERF_HANDLER_CONF_DIR");
     int status = 0;
-    for (int i = 0; i < 2; i++) { // There is something to write, then there is not.
+    // The first iteration writes the files, and the second finds them unchanged.
+    for (int i = 0; i < 2; i++) {
       if (command.equals("event")) {
         status |= run("members");
         status |= run(command, rpcAddr, confDir, "--products=product1");
@@ -58,7 +58,7 @@ final class TrainingRun {
       Runtime.getRuntime().halt(status);
     }
     if (!command.equals("event")) {
-      // The services are made up: no connections to their ports.
+      // The services are fictitious, so do not connect to their ports.
       Files.writeString(settings, "uses: []\n", StandardOpenOption.APPEND);
     }
     if (command.equals("agent")) {
@@ -70,7 +70,7 @@ final class TrainingRun {
       Files.writeString(settings, ports.formatted(api, dns), StandardOpenOption.APPEND);
       new CannedClient(api, dns).start();
     }
-    // As every start begins and ends; it does not return.
+    // Cover the normal entry and exit path. This call does not return.
     Main.main(new String[] {command.equals("event") ? command : "agent"});
   }
 

@@ -39,11 +39,15 @@ class ArchitectureTest {
     }
   }
 
-  /** The type of a parameter in programs that were written with an earlier version. */
+  /**
+   * A deprecated parameter type that programs compiled against an earlier release refer to.
+   */
   @SuppressWarnings("deprecation")
   private static final Class<?> FORMER_BUFFER = io.github.serfhandler.render.Utf8Buffer.class;
 
-  /** The foundation knows nothing of the product, and only {@code app} knows {@code app}. */
+  /**
+   * The foundation packages do not depend on the higher layers, and no other layer depends on {@code app}.
+   */
   @ArchTest
   static final ArchRule LAYERS_USE_ONLY_LOWER_LAYERS =
       layeredArchitecture()
@@ -78,7 +82,9 @@ class ArchitectureTest {
     return Stream.of(names).map(name -> ROOT + name + "..").toArray(String[]::new);
   }
 
-  /** The client is a library that users can take alone. */
+  /**
+   * The client is a standalone library.
+   */
   @ArchTest
   static final ArchRule THE_CLIENT_USES_NO_OTHER_PACKAGE =
       classes()
@@ -101,7 +107,9 @@ class ArchitectureTest {
   static final ArchRule NO_CYCLES_IN_THE_PROGRAM =
       slices().matching(ROOT + "app.(*)..").should().beFreeOfCycles();
 
-  /** Each class in this list keeps the text inside the daemon, or checks who reads it. */
+  /**
+   * Only the listed classes may read unmasked check output. Each of them either keeps it inside the daemon or checks who reads it.
+   */
   @ArchTest
   static final ArchRule CHECK_OUTPUT_IS_MASKED_FOR_ALL_OTHER_CLASSES =
       noClasses()
@@ -133,7 +141,9 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAPackage(ROOT + "app.commands..");
 
-  /** {@code LocalNode} has a default for the nodes in the tests of users. */
+  /**
+   * {@code LocalNode} is exempt because it creates a default store for the nodes in users' tests.
+   */
   @ArchTest
   static final ArchRule ONLY_THE_SETTINGS_MAKE_A_CONFIG_STORE =
       noClasses()
@@ -142,7 +152,9 @@ class ArchitectureTest {
           .should()
           .accessTargetWhere(targetOwner(type(ConfigStore.class)).and(target(name("<init>"))));
 
-  /** Each of them keeps the store, and a process uses one of them. */
+  /**
+   * Each listed class keeps the store that it creates, and a process uses only one of these classes.
+   */
   @ArchTest
   static final ArchRule A_PROCESS_HAS_ONE_CONFIG_STORE =
       noClasses()

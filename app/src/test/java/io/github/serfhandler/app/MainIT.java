@@ -90,7 +90,9 @@ class MainIT {
     }
   }
 
-  /** Persian has digits of its own; the locale of this name may not be installed. */
+  /**
+   * Persian has its own digits. The locale is set by Java properties because it may not be installed on the system.
+   */
   @Test
   void printsAsciiDigitsInAnyLocale() {
     PackagedProgram result =

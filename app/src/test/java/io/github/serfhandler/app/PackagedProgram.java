@@ -37,7 +37,9 @@ public final class PackagedProgram {
     return read(err);
   }
 
-  /** Returns the lines of its log with this level. */
+  /**
+   * Returns the program's log lines that have this level.
+   */
   public List<String> logged(String level) {
     return err().lines().filter(line -> line.contains("Z " + level)).toList();
   }
@@ -48,7 +50,9 @@ public final class PackagedProgram {
     return this;
   }
 
-  /** Waits until this agent receives user events: earlier ones are lost. */
+  /**
+   * Waits until this daemon receives user events. Events sent before then are lost.
+   */
   public void awaitEvents(SerfNode node) {
     Waiting.until(
         "the first user event",
@@ -58,7 +62,6 @@ public final class PackagedProgram {
         });
   }
 
-  /** Returns the process. */
   public Process process() {
     return process;
   }
@@ -81,8 +84,7 @@ public final class PackagedProgram {
   }
 
   /**
-   * The same for a process that does many things one after the other, so that no limit fits all
-   * machines. The test needs a {@code Timeout}, for one that hangs.
+   * Waits without a time limit for the process to exit, and returns its status. Use it for a process with so many steps that no limit fits all machines. The test needs a {@code Timeout} in case the process hangs.
    */
   public int awaitStatus() throws InterruptedException {
     return process.waitFor();
@@ -106,12 +108,16 @@ public final class PackagedProgram {
     }
   }
 
-  /** Sends SIGTERM, waits for the end and returns the status. */
+  /**
+   * Sends SIGTERM, waits for the process to exit and returns its status.
+   */
   public int terminate() {
     return signal("TERM").status();
   }
 
-  /** Returns the Serf agents that it has started. */
+  /**
+   * Returns the Serf agents that the program has started.
+   */
   public List<ProcessHandle> serfAgents() {
     return process
         .descendants()
@@ -141,8 +147,7 @@ public final class PackagedProgram {
     children.forEach(ProcessHandle::destroyForcibly);
     int ignored = status();
     for (ProcessHandle child : children) {
-      // A killed child whose new parent does not ask for its status counts as alive, but has no
-      // command.
+      // A killed child that its new parent has not reaped is reported as alive, but has no command.
       Waiting.until("its end", () -> assertThat(child.info().command()).isEmpty());
     }
   }

@@ -50,7 +50,7 @@ public final class Programs
           "-Xlog:disable",
           "-Xmx64m",
           "-Xss256k",
-          // An archive of classes at its original address does not have to be relocated.
+          // A class data archive that is mapped at its original address needs no relocation.
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:ArchiveRelocationMode=0",
           "-Djdk.lang.Process.launchMechanism=FORK");
@@ -59,7 +59,9 @@ public final class Programs
   private @Nullable Path folder;
   private boolean forClass;
 
-  /** Not made before it is needed: JUnit also creates this object for tests that it then skips. */
+  /**
+   * Returns the temporary folder. It is created lazily because JUnit also instantiates this extension for tests that it skips.
+   */
   private Path folder() {
     try {
       folder = folder == null ? Files.createTempDirectory("programs") : folder;
@@ -84,7 +86,9 @@ public final class Programs
     return launch(command(args), changes);
   }
 
-  /** Runs the program until it ends, after such changes. */
+  /**
+   * Runs the program until it exits, after changes to its command, directory, environment or streams.
+   */
   public PackagedProgram run(Consumer<ProcessBuilder> changes, String... args) {
     PackagedProgram program = start(changes, args);
     int ignored = program.status();
@@ -115,7 +119,7 @@ public final class Programs
   private PackagedProgram launch(List<String> command, Consumer<ProcessBuilder> changes) {
     ProcessBuilder builder = new ProcessBuilder(command).directory(folder().toFile());
     builder.environment().keySet().removeIf(Programs::couldChangeTheRun);
-    // Not the settings of a service installed on this machine.
+    // Ignore the settings of a serf-handler that is installed on this machine.
     builder.environment().put("SERF_HANDLER_CONFIG", "/dev/null");
     Path out = folder().resolve(started.size() + ".out");
     Path err = folder().resolve(started.size() + ".err");
@@ -123,7 +127,7 @@ public final class Programs
     builder.redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
     changes.accept(builder);
     try {
-      // Empty if a test redirects the stream.
+      // These files stay empty if a test redirects the streams.
       Files.createFile(out);
       Files.createFile(err);
       Process process = builder.start();
@@ -139,7 +143,9 @@ public final class Programs
     }
   }
 
-  /** Deletes what libfaketime leaves of a killed program; it would make {@code faketime} fail. */
+  /**
+   * Deletes the shared memory files that libfaketime leaves behind when a program is killed. They would make {@code faketime} fail.
+   */
   private static void tidyAfterFaketime(Process ended) {
     for (String name : List.of("faketime_shm_", "sem.faketime_sem_")) {
       boolean unused = Path.of("/dev/shm", name + ended.pid()).toFile().delete();
@@ -163,8 +169,7 @@ public final class Programs
   }
 
   /**
-   * An archive of the loaded classes of an agent that does what most agents of the tests do, which
-   * reduces the processor time of a start to 60 %.
+   * A class data archive recorded from a daemon that uses the features common to most tests. It reduces the CPU time of a start to 60 %.
    */
   private static final class ClassArchive {
     static final Path FILE = make();
@@ -231,7 +236,9 @@ public final class Programs
     }
   }
 
-  /** Environment variables that the launcher removes, or that select another agent. */
+  /**
+   * Returns whether the launcher removes this environment variable, or the variable selects another agent.
+   */
   private static boolean couldChangeTheRun(String variable) {
     return variable.startsWith("SERF_")
         || variable.contains("JAVA_")

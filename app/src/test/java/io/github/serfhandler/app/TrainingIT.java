@@ -38,7 +38,9 @@ class TrainingIT {
 
   @TempDir Path folder;
 
-  /** By command; a training run starts Java three times. */
+  /**
+   * The classes that the training run loads, by command. Cached because a training run starts Java three times.
+   */
   private static final Map<String, Set<String>> TRAINED = new HashMap<>();
 
   @Test
@@ -135,7 +137,7 @@ class TrainingIT {
             "--api-listen=127.0.0.1:" + port,
             "--dns-listen=127.0.0.1:" + dnsPort);
     agent.awaitErr("dns listens");
-    agent.awaitErr("updated services.json"); // Before that, the API has no answer.
+    agent.awaitErr("updated services.json"); // The API cannot respond before this update.
     URL services = URI.create("http://127.0.0.1:" + port + "/v1/health/service/web").toURL();
     try (InputStream answer = services.openStream()) {
       assertThat(answer.readAllBytes()).asString().contains("node1");
@@ -170,7 +172,7 @@ class TrainingIT {
       Files.createSymbolicLink(target.resolve("serf-handler.jar"), jar);
       Files.createSymbolicLink(target.resolve("lib"), jar.resolveSibling("lib"));
       Path bin = Files.createDirectory(folder.resolve("bin"));
-      // Lists the classes, and makes no archive of them.
+      // This wrapper logs the loaded classes without creating an archive.
       Files.writeString(
           bin.resolve("java"),
           """
@@ -197,7 +199,7 @@ class TrainingIT {
   private Consumer<ProcessBuilder> logging(String name) {
     return child -> {
       child.command(logged(child.command(), name));
-      // Without a settings file, which needs more classes.
+      // Run without a settings file, because reading one loads more classes.
       child.environment().remove("SERF_HANDLER_CONFIG");
     };
   }
@@ -226,7 +228,9 @@ class TrainingIT {
     };
   }
 
-  /** Returns our own classes in the log; lambdas have no stable names. */
+  /**
+   * Returns the project's classes in a class loading log, except lambdas, which have no stable names.
+   */
   private Set<String> classes(String name) throws IOException {
     try (Stream<String> lines = Files.lines(folder.resolve(name))) {
       return lines

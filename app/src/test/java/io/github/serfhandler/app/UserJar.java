@@ -28,7 +28,9 @@ public final class UserJar {
   private final Map<String, byte[]> entries = new TreeMap<>();
   private final Path folder;
 
-  /** Creates a jar that is built in a new folder below this one. */
+  /**
+   * Starts an empty jar whose build files go into a new folder below {@code parent}.
+   */
   public UserJar(Path parent) {
     try {
       this.folder = Files.createTempDirectory(parent, "build");
@@ -74,12 +76,16 @@ public final class UserJar {
     return this;
   }
 
-  /** Lists the handler providers. */
+  /**
+   * Adds the service file that lists the handler providers.
+   */
   public UserJar naming(String... lines) {
     return withFile(SERVICE, String.join("\n", lines));
   }
 
-  /** Lists the store providers. */
+  /**
+   * Adds the service file that lists the configuration source providers.
+   */
   public UserJar namingStores(String... lines) {
     return withFile(
         "META-INF/services/" + ConfigSourceProvider.class.getName(), String.join("\n", lines));

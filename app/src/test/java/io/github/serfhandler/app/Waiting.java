@@ -12,8 +12,7 @@ public final class Waiting {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /**
-   * An option for commands that ask other nodes, which a slow machine may keep from answering
-   * within the default 1.6 s. They end with the last answer.
+   * A long timeout for commands that query other nodes, because on a slow machine the nodes may not respond within the default 1.6 s. The commands still exit as soon as the last response arrives.
    */
   public static final String PATIENT = "--timeout=100s";
 

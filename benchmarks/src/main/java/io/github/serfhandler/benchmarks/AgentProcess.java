@@ -11,8 +11,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Memory and processor time of the resident {@code agent}, idle and with 100 member changes per
- * second. A client that only reads the same data is the baseline. Confined to one thread.
+ * Measures the memory and CPU time of the daemon, both idle and with 100 member changes per second. The baseline is a client that only reads the same data. Confined to one thread.
  */
 final class AgentProcess {
   private static final int CHANGES_A_SECOND = 100;
@@ -29,7 +28,7 @@ final class AgentProcess {
     for (int size : report.isQuick() ? new int[] {100} : new int[] {100, 1_000, 10_000}) {
       try (FakeAgent fake = LocalFleet.agent(size);
           MeasuredProcess agent = follow(fake.rpcAddr(), folder.resolve("idle" + size))) {
-        // Until then, Java still compiles what runs often.
+        // Wait for the JIT compiler to finish compiling the hot code.
         EtcdFleet.pause(Duration.ofSeconds(report.rounds(3, size == 100 ? 300 : 10)));
         double before = agent.cpuSeconds();
         int seconds = report.rounds(8, 30);
@@ -60,7 +59,9 @@ final class AgentProcess {
     }
   }
 
-  /** Processor time per read of the members in ms, including the work that follows. */
+  /**
+   * Returns the CPU time per read of the members in ms, including the work that follows the read.
+   */
   private double churn(int size, boolean readsOnly) throws IOException, InterruptedException {
     try (Churn churn = new Churn(size);
         MeasuredProcess program =
@@ -94,7 +95,7 @@ final class AgentProcess {
                 + " times a second");
       }
       int last = churn.end();
-      if (!readsOnly) { // Check that the agent has written the last change.
+      if (!readsOnly) { // Check that the daemon has written the last change.
         Watched.await(program, conf(size).resolve("services.json"), "\"port\": " + last);
       }
       String of =

@@ -28,8 +28,7 @@ import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 
 /**
- * Number of answers per second of the server's processor time, which other programs on the machine
- * hardly change. Four clients send requests at the same time. Confined to one thread.
+ * Measures responses per second of the server's CPU time, a figure that other programs on the machine barely affect. Four clients send requests concurrently. Confined to one thread.
  */
 final class AnswerRate {
   private static final int CLIENTS = 4;
@@ -44,9 +43,8 @@ final class AnswerRate {
   }
 
   /**
-   * Measures an HTTP request; the rate should be above {@code goal}, unless that is NaN.
-   *
-   * @param encoding what the client accepts: {@code gzip}, as those of Go, or {@code identity}
+   * Measures an HTTP request. The rate should be above {@code goal}, unless that is NaN.
+   * @param encoding the encoding that the client accepts: {@code gzip}, like Go clients, or {@code identity}
    */
   void http(String what, InetSocketAddress address, String path, String encoding, double goal)
       throws IOException, InterruptedException {
@@ -72,9 +70,8 @@ final class AnswerRate {
   }
 
   /**
-   * Measures a DNS question over UDP.
-   *
-   * @param payload the longest answer in bytes; 512 for a question without EDNS
+   * Measures a DNS query over UDP.
+   * @param payload the maximum response size in bytes; 512 for a query without EDNS
    */
   void dns(String what, InetSocketAddress address, String name, int type, int payload, double goal)
       throws IOException, InterruptedException {

@@ -26,8 +26,7 @@ public final class Benchmarks {
 
   /**
    * Returns all benchmarks by name, in order.
-   *
-   * @param quick only those of a quick run
+   * @param quick whether to return only those of a quick run
    */
   private static Map<String, Step> all(boolean quick) {
     Map<String, Step> all = new LinkedHashMap<>();
@@ -98,7 +97,7 @@ public final class Benchmarks {
         Objects.requireNonNull(known.get(name)).run(folder, report);
       } finally {
         delete(folder);
-        // After each benchmark, so that the results are kept if a later one fails.
+        // Written after each benchmark, so that the results are kept if a later one fails.
         Files.writeString(results.resolve("results.json"), report.json(machine).indented());
       }
     }

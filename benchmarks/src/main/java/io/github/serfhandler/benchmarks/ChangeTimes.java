@@ -40,14 +40,14 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /**
- * The way of a change through real nodes, each with a Serf agent and {@code serf-handler agent}:
- * from a check, a registration or a drain on the first one to HAProxy, files, the HTTP API and DNS
- * on the last one. A row for each stage shows where the time goes. Confined to one thread.
+ * Measures how a change propagates through real nodes, each with a Serf agent and {@code serf-handler agent}: from a check, a registration or a drain on the first node to HAProxy, files, the HTTP API and DNS on the last. One row per stage shows where the time is spent. Confined to one thread.
  */
 final class ChangeTimes {
   private static final long TIMEOUT_NANOS = 60_000_000_000L;
 
-  /** Between two changes, so that files do not wait for the one before. */
+  /**
+   * The pause between two changes, so that a file update is not delayed by the previous one.
+   */
   private static final Duration PAUSE = Duration.ofSeconds(2);
 
   private static final String HAPROXY = "the last node's HAProxy";
@@ -76,15 +76,21 @@ final class ChangeTimes {
   private final List<MeasuredProcess> programs = new ArrayList<>();
   private final List<Application> applications = new ArrayList<>();
 
-  /** A request to the last node that waits for the next change. */
+  /**
+   * A blocking request to the last node that waits for the next change.
+   */
   private CompletableFuture<?> query = new CompletableFuture<>();
 
-  /** Reads something that a change replaces. */
+  /**
+   * An observation point: reads a value that a change replaces.
+   */
   private interface Place {
     Object read() throws IOException, InterruptedException;
   }
 
-  /** Writes its files to {@code folder}. */
+  /**
+   * Creates a benchmark that writes its files below {@code folder}.
+   */
   ChangeTimes(Path folder, Report report, int nodes) {
     this.folder = folder.resolve(String.valueOf(nodes)).toAbsolutePath();
     this.report = report;
@@ -249,7 +255,9 @@ final class ChangeTimes {
     }
   }
 
-  /** An instance of a service. Each one fails once: serf-handler damps those that flap. */
+  /**
+   * An instance of a service. Each instance fails only once, because serf-handler dampens flapping instances.
+   */
   private static final class Application implements AutoCloseable {
     private final HttpServer server;
     private final CompletableFuture<Long> failure = new CompletableFuture<>();
@@ -282,7 +290,9 @@ final class ChangeTimes {
               .replace("PORT", String.valueOf(port())));
     }
 
-    /** Makes the check fail, and returns when the first answer said so. */
+    /**
+     * Makes the check fail, and returns the time of the first failing response.
+     */
     long fail() {
       works = false;
       return failure.join();
@@ -294,7 +304,9 @@ final class ChangeTimes {
     }
   }
 
-  /** When each place shows a change, in some rounds. */
+  /**
+   * Records, over several rounds, how long a change takes to appear at each observation point.
+   */
   private final class Times {
     private final String change;
     private final Map<String, Place> places;
@@ -307,13 +319,16 @@ final class ChangeTimes {
     }
 
     void before() throws IOException, InterruptedException {
-      EtcdFleet.pause(PAUSE.plusMillis(random.nextInt(250))); // Some parts look at intervals.
+      // The delay is random because some components poll at intervals.
+      EtcdFleet.pause(PAUSE.plusMillis(random.nextInt(250)));
       for (Map.Entry<String, Place> each : places.entrySet()) {
         old.put(each.getKey(), each.getValue().read());
       }
     }
 
-    /** Waits until all places show the change that began then. */
+    /**
+     * Waits until all observation points show the change that started at {@code begin}.
+     */
     void after(long begin) throws IOException, InterruptedException {
       Map<String, Place> left = new LinkedHashMap<>(places);
       while (!left.isEmpty()) {
@@ -333,7 +348,9 @@ final class ChangeTimes {
       }
     }
 
-    /** Waits until a place shows again what it did before the change. */
+    /**
+     * Waits until an observation point shows its value from before the change again.
+     */
     void awaitReturn(String name) throws IOException, InterruptedException {
       Place place = Objects.requireNonNull(places.get(name));
       long begin = System.nanoTime();

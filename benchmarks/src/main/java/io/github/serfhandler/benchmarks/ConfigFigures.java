@@ -23,8 +23,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * With 5,000 configuration keys: the rate of updates, and what a resident process needs to index
- * them. Confined to one thread.
+ * Measures the update rate with 5,000 configuration keys, and the resources that a daemon needs to index them. Confined to one thread.
  */
 final class ConfigFigures {
   private static final int KEYS = 5_000;
@@ -101,7 +100,9 @@ final class ConfigFigures {
     }
   }
 
-  /** About 150 bytes. */
+  /**
+   * Returns an update with about 150 bytes of content.
+   */
   private static Update update(int key, int version) {
     JsonObject content =
         JsonObject.builder()

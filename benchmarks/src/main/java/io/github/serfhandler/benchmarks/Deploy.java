@@ -23,9 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Time from a user event to the first instruction of its handler in the resident process on the
- * same node. Starts at the RPC command, sent directly and by our client, and at the fork of {@code
- * serf event deploy}. Confined to one thread.
+ * Measures the time from a user event to the first instruction of its handler in the daemon on the same node. The measurement starts at the RPC command, sent either directly or by our client, or at the fork of {@code serf event deploy}. Confined to one thread.
  */
 final class Deploy {
   private static final int RUNS = 200;

@@ -8,8 +8,7 @@ import java.time.Duration;
 import java.util.Random;
 
 /**
- * Time from {@code etcdctl put} to the renamed file on five nodes that receive it from {@code watch
- * etcd}, and the resources of that watcher. Confined to one thread.
+ * Measures the time from {@code etcdctl put} to the renamed file on five nodes that receive the value from {@code watch etcd}, and the resource usage of that watcher. Confined to one thread.
  */
 final class EtcdFigures {
   private static final int NODES = 5;
@@ -69,7 +68,7 @@ final class EtcdFigures {
   }
 
   private void atOnce(EtcdFleet fleet, String profile) throws IOException {
-    EtcdFleet.pause(Duration.ofSeconds(2)); // The rate limiter has its full burst again.
+    EtcdFleet.pause(Duration.ofSeconds(2)); // The pause refills the rate limiter's burst allowance.
     for (int i = 0; i < CHANGES; i++) {
       put(fleet, i % KEYS, "burst" + i);
     }
@@ -88,7 +87,9 @@ final class EtcdFigures {
     fleet.etcd().put("/p/key" + key, value(key, change));
   }
 
-  /** About 100 bytes. */
+  /**
+   * Returns a value of about 100 bytes.
+   */
   static String value(int key, String change) {
     return "{\"change\":\""
         + change

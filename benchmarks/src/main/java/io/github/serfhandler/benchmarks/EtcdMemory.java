@@ -63,7 +63,9 @@ final class EtcdMemory {
             fleet.events()));
   }
 
-  /** Returns the maximum memory. */
+  /**
+   * Runs one round and returns the watcher's peak resident memory.
+   */
   private double round(EtcdFleet.Watcher watcher, EtcdWrites puts, int first)
       throws IOException, InterruptedException {
     List<Double> memory = new ArrayList<>();

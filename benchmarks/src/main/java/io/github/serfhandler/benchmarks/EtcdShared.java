@@ -10,14 +10,15 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * What other programs notice of {@code watch etcd} in an etcd that they share with it: the slowest
- * of their puts after 300,000 others, without a watcher and beside one. Confined to one thread.
+ * Measures the impact of {@code watch etcd} on other clients of the same etcd: their slowest put after 300,000 earlier puts, with and without a watcher. Confined to one thread.
  */
 final class EtcdShared {
   private static final int WRITES = 300_000;
   private static final int KEYS = 20_000;
 
-  /** Long enough for some checks of the watcher. */
+  /**
+   * Long enough for the watcher to run several of its checks.
+   */
   private static final Duration TIME = Duration.ofSeconds(20);
 
   private final Path folder;

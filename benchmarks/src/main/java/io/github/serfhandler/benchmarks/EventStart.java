@@ -29,7 +29,9 @@ final class EventStart {
   private final Path folder;
   private final Report report;
 
-  /** Writes its files to {@code folder}. */
+  /**
+   * Creates a benchmark that writes its files to {@code folder}.
+   */
   EventStart(Path folder, Report report) {
     this.folder = folder;
     this.report = report;
@@ -108,7 +110,9 @@ final class EventStart {
     }
   }
 
-  /** Runs the three in rotating order, so that load on the machine affects all of them equally. */
+  /**
+   * Runs the three programs in rotating order, so that load on the machine affects all of them equally.
+   */
   private void compare(String what, List<MeasuredProcess.Call> calls, Step before)
       throws IOException, InterruptedException {
     int runs = report.rounds(7, RUNS);

@@ -8,8 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Nine files with 10,000 instances of 500 services, one in each format, written by {@link
- * FilesProgram} with the JVM flags and the heap of the resident agent. Confined to one thread.
+ * Measures writing nine files, one in each format, with 10,000 instances of 500 services. Runs {@link FilesProgram} with the daemon's JVM flags and heap size. Confined to one thread.
  */
 final class FilesFigures {
   private final Path folder;

@@ -56,7 +56,8 @@ public final class FilesProgram {
 
   /** Uses the folder in the first argument; the second is the number of runs. */
   public static void main(String[] args) throws Exception {
-    Logger.getLogger("files").setLevel(Level.WARNING); // Each file that is written is a message.
+    // Otherwise every file write would be logged.
+    Logger.getLogger("files").setLevel(Level.WARNING);
     FilesProgram program = new FilesProgram(Path.of(args[0]), Integer.parseInt(args[1]));
     program.plain();
     program.managed();
@@ -125,7 +126,9 @@ public final class FilesProgram {
     none.report("10,000 instances: a pass without a change, nothing written");
   }
 
-  /** Returns what is pending after the files were written. */
+  /**
+   * Submits a pass, waits until the files are written, and returns the reason for any work that is still pending.
+   */
   private static String follow(ManagedFiles files, PassResult pass) {
     files.offer(pass.snapshot());
     while (files.progress().stage() == Progress.Stage.UNDER_WAY) {
@@ -154,7 +157,9 @@ public final class FilesProgram {
     change.report("the same by ManagedFiles, without programs", 100);
   }
 
-  /** The time of each step. */
+  /**
+   * Measures each step separately.
+   */
   private void parts() throws Exception {
     Crowd crowd = new Crowd(INSTANCES);
     ProductSubscription all = ProductSubscription.of(crowd.products(), List.of());

@@ -37,8 +37,7 @@ final class Fleetwide {
   private final List<Path> confs = new ArrayList<>();
 
   /**
-   * Writes its files to {@code folder}.
-   *
+   * Creates a benchmark that writes its files to {@code folder}.
    * @param nodes the number of Serf agents
    * @param handled how many of them run {@code serf-handler agent}
    */
@@ -218,7 +217,9 @@ final class Fleetwide {
       bare = new double[count];
     }
 
-    /** One round: when each node had its file, and when the bare event reached it. */
+    /**
+     * Records one round: when each node wrote its file, and when the bare event reached that node.
+     */
     void took(int round, double[] written, Arrivals arrivals, long begin)
         throws IOException, InterruptedException {
       double[] arrived = arrivals.millis(begin);

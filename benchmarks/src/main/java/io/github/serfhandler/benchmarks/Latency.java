@@ -24,9 +24,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Times on one node: from a tag change over RPC to the renamed file, and from the record of
- * published configuration to a file that is made of it. {@link Fleetwide} measures the other nodes.
- * Confined to one thread.
+ * Measures two latencies on one node: from a tag change over RPC to the renamed file, and from storing published configuration to the file generated from it. {@link Fleetwide} measures the other nodes. Confined to one thread.
  */
 final class Latency {
   private final Path folder;
@@ -93,7 +91,8 @@ final class Latency {
             SerfClient.connect(SerfClientOptions.builder().address(node.rpc()).build())) {
       Watched.await(agent, conf.resolve("services.json"), "node1");
       Path published = conf.resolve("product1/db.json");
-      while (!Files.exists(published)) { // The agent listens to events a little later.
+      // Retry, because the daemon subscribes to events slightly later.
+      while (!Files.exists(published)) {
         publish(client, 0);
         EtcdFleet.pause(Duration.ofMillis(200));
       }

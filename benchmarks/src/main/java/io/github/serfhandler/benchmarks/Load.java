@@ -8,7 +8,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/** Measures resident memory and processor time of idle processes. Confined to one thread. */
+/**
+ * Measures the resident memory and CPU time of idle processes. Confined to one thread.
+ */
 final class Load {
   private final Report report;
   private final Map<String, Long> processes = new LinkedHashMap<>();
@@ -19,7 +21,9 @@ final class Load {
     this.report = report;
   }
 
-  /** Can also measure this process. */
+  /**
+   * Adds a process to measure.
+   */
   Load of(String name, long pid) {
     processes.put(name, pid);
     return this;
@@ -57,7 +61,9 @@ final class Load {
     }
   }
 
-  /** Returns the processor time of a measured process. */
+  /**
+   * Returns the CPU time of a measured process.
+   */
   Figures processor(String name) {
     return Objects.requireNonNull(processor.get(name));
   }

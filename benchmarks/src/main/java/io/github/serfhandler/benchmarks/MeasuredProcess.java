@@ -40,7 +40,9 @@ final class MeasuredProcess implements AutoCloseable {
     return start(folder, argv);
   }
 
-  /** Starts one of our programs with the flags and the heap of the resident agent. */
+  /**
+   * Starts one of our programs with the daemon's JVM flags and heap size.
+   */
   static MeasuredProcess java(Path folder, Class<?> program, String... args) throws IOException {
     return start(folder, JavaCommand.resident(program, args));
   }
@@ -91,7 +93,9 @@ final class MeasuredProcess implements AutoCloseable {
     end(Duration.ofMinutes(1));
   }
 
-  /** Waits until the program has ended successfully, at most so long. */
+  /**
+   * Waits up to {@code longest} for the program to exit successfully.
+   */
   void end(Duration longest) throws IOException, InterruptedException {
     if (!process.waitFor(longest.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
       throw new IOException("the run failed: " + Files.readString(log));
@@ -114,7 +118,6 @@ final class MeasuredProcess implements AutoCloseable {
     return statusMiB(pid, "VmRSS");
   }
 
-  /** Returns the process id. */
   long pid() {
     return process.pid();
   }
@@ -133,7 +136,9 @@ final class MeasuredProcess implements AutoCloseable {
     throw new IOException("no " + name);
   }
 
-  /** Returns the processor time so far, in seconds. */
+  /**
+   * Returns the CPU time used so far, in seconds.
+   */
   double cpuSeconds() throws IOException {
     return cpuSeconds(process.pid());
   }

@@ -130,7 +130,9 @@ final class PeerDiscovery {
         Double.NaN);
   }
 
-  /** Ten instances; the first has this port. */
+  /**
+   * Returns the {@code svc} tag for ten instances, the first of which has this port.
+   */
   private static String svc(int port) {
     StringJoiner entries = new StringJoiner(",");
     entries.add("product1/web:" + port);

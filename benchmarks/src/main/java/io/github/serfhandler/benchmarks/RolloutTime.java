@@ -14,9 +14,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Real nodes with an application that needs 4 s to restart after a change of its configuration, and
- * then has to pass a check. Measures how long {@code config publish --rolling} takes until a good
- * version works on all of them, and how often it asks. Confined to one thread.
+ * Measures how long {@code config publish --rolling} takes until a good version is healthy on all nodes, and how many queries it sends. The nodes are real. Their application needs 4 s to restart after a configuration change, and then has to pass a check. Confined to one thread.
  */
 final class RolloutTime {
   private static final Duration LONGEST = Duration.ofMinutes(10);
@@ -28,9 +26,8 @@ final class RolloutTime {
   private final double limit;
 
   /**
-   * Writes its files to {@code folder}.
-   *
-   * @param nodes their number; every tenth has another service
+   * Creates a benchmark that writes its files below {@code folder}.
+   * @param nodes the number of nodes; every tenth has a different service
    * @param limit the goal in seconds
    */
   RolloutTime(Path folder, Report report, int nodes, int rounds, double limit) {
@@ -59,7 +56,7 @@ final class RolloutTime {
         MeasuredProcess program =
             MeasuredProcess.start(folder, "agent", "--config=" + settings(node, all));
         programs.add(program);
-        // One after the other, so that all answer in time.
+        // Start the daemons one at a time, so that all of them respond in time.
         services.add(folder.resolve(node.name()).resolve("services.json"));
         Watched.await(program, services.get(services.size() - 1), "");
       }
@@ -74,7 +71,8 @@ final class RolloutTime {
         long begin = System.nanoTime();
         publish(all.get(0), i + 1, "--rolling");
         seconds[i] = (System.nanoTime() - begin) / 1e9;
-        queries[i] = (queries(all.get(0)) - before - 1) / seconds[i]; // The times between them.
+        // Subtract one to count the intervals between the queries.
+        queries[i] = (queries(all.get(0)) - before - 1) / seconds[i];
         double[] unused = Watched.await(programs, keys, "row" + (i + 1) + ".", System.nanoTime());
       }
       String of = " on all of " + nodes + " nodes";

@@ -22,7 +22,9 @@ final class Starts {
     this.runs = report.rounds(5, 15);
   }
 
-  /** Time from the start of {@code agent} to its first files. */
+  /**
+   * Measures the time from the start of {@code agent} to its first files.
+   */
   void agent() throws IOException {
     try (SerfCluster cluster = SerfCluster.create()) {
       SerfNode node =
@@ -45,7 +47,9 @@ final class Starts {
     }
   }
 
-  /** One run of {@code members}, as from cron: first without files, then without a change. */
+  /**
+   * Measures one run of {@code members}, as from cron: first without existing files, then without a change.
+   */
   void members() throws IOException, InterruptedException {
     for (int size : new int[] {3, 100, 10_000}) {
       try (FakeAgent fake = LocalFleet.agent(size)) {

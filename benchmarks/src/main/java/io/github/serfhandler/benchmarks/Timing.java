@@ -18,7 +18,9 @@ final class Timing {
     allocated = new double[runs];
   }
 
-  /** Does the work; negative run numbers are the warm-up. */
+  /**
+   * Runs and measures the work. Runs with negative numbers are warm-up runs and are not recorded.
+   */
   <T> T of(int run, Callable<T> work) throws Exception {
     long bytes = THREADS.getCurrentThreadAllocatedBytes();
     long begin = System.nanoTime();

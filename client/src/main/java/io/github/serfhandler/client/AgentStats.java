@@ -4,10 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Statistics of a Serf agent. Immutable. Numbers that the agent does not report are -1.
- *
- * @param sections all values by section ({@code agent}, {@code runtime}, {@code serf}, {@code
- *     tags}, {@code event_handlers}), everything as text
+ * Statistics of a Serf agent. Immutable. A number that the Serf agent does not report is returned as -1.
+ * @param sections all values as strings, by section ({@code agent}, {@code runtime}, {@code serf}, {@code tags}, {@code event_handlers})
  */
 public record AgentStats(Map<String, Map<String, String>> sections) {
 
@@ -65,17 +63,23 @@ public record AgentStats(Map<String, Map<String, String>> sections) {
     return number("query_time");
   }
 
-  /** Number of joins and leaves that wait to be sent. */
+  /**
+   * Number of join and leave messages queued for broadcast.
+   */
   public long intentQueue() {
     return number("intent_queue");
   }
 
-  /** Number of user events that wait to be sent; publish more slowly while it grows. */
+  /**
+   * Number of user events queued for broadcast. Publishers should slow down while it grows.
+   */
   public long eventQueue() {
     return number("event_queue");
   }
 
-  /** Number of queries that wait to be sent. */
+  /**
+   * Number of queries queued for broadcast.
+   */
   public long queryQueue() {
     return number("query_queue");
   }

@@ -1,20 +1,22 @@
 package io.github.serfhandler.client;
 
 /**
- * Methods with the return types that they had in earlier builds. The compiler adds a second method
- * with this type to the classes that implement one, so that programs run without being compiled
- * again.
+ * Declares methods with the return types that they had in older releases. For each class that implements one, the compiler generates a bridge method with the old type, which preserves binary compatibility.
  */
 @SuppressWarnings("deprecation")
 final class EarlierCalls {
   private EarlierCalls() {}
 
-  /** For {@link SerfClient}. */
+  /**
+   * Implemented by {@link SerfClient}.
+   */
   interface Query {
     QueryStream query(QueryRequest request);
   }
 
-  /** For {@link LogStream}. */
+  /**
+   * Implemented by {@link LogStream}.
+   */
   interface Log {
     LogEvent take();
   }

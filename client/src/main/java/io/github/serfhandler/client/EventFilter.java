@@ -35,22 +35,25 @@ public final class EventFilter {
     return new EventFilter(terms);
   }
 
-  /** Selects everything, also types of events that this version does not know. */
+  /**
+   * Returns a filter that selects everything, including event types unknown to this library.
+   */
   public static EventFilter all() {
     return new EventFilter(Set.of("*"));
   }
 
   /**
    * Selects all member events.
-   *
-   * @deprecated Use {@link #parse}, as all methods below do.
+   * @deprecated Use {@link #parse}.
    */
   @Deprecated(since = "0.1", forRemoval = false)
   public static EventFilter memberEvents() {
     return memberEvents(MemberEvent.Type.values());
   }
 
-  /** Use {@code parse("member-join,member-leave")}. */
+  /**
+   * Selects member events of the given types. Use {@code parse("member-join,member-leave")} instead.
+   */
   @Deprecated(since = "0.1", forRemoval = false)
   public static EventFilter memberEvents(MemberEvent.Type... types) {
     if (types.length == 0) {
@@ -59,31 +62,41 @@ public final class EventFilter {
     return parse(Arrays.stream(types).map(MemberEvent.Type::word).collect(Collectors.joining(",")));
   }
 
-  /** Use {@code parse("user")}. */
+  /**
+   * Selects all user events. Use {@code parse("user")} instead.
+   */
   @Deprecated(since = "0.1", forRemoval = false)
   public static EventFilter userEvents() {
     return parse("user");
   }
 
-  /** Use {@code parse("user:" + name)}. */
+  /**
+   * Selects the user events with this name. Use {@code parse("user:" + name)} instead.
+   */
   @Deprecated(since = "0.1", forRemoval = false)
   public static EventFilter userEvents(String name) {
     return named("user:", name);
   }
 
-  /** Use {@code parse("query")}. */
+  /**
+   * Selects all queries. Use {@code parse("query")} instead.
+   */
   @Deprecated(since = "0.1", forRemoval = false)
   public static EventFilter queries() {
     return parse("query");
   }
 
-  /** Use {@code parse("query:" + name)}. */
+  /**
+   * Selects the queries with this name. Use {@code parse("query:" + name)} instead.
+   */
   @Deprecated(since = "0.1", forRemoval = false)
   public static EventFilter queries(String name) {
     return named("query:", name);
   }
 
-  /** Use {@code parse(one + "," + other)}. */
+  /**
+   * Returns the union of two filters. Use {@code parse(one + "," + other)} instead.
+   */
   @Deprecated(since = "0.1", forRemoval = false)
   public EventFilter or(EventFilter other) {
     return parse(this + "," + other);
@@ -98,8 +111,7 @@ public final class EventFilter {
   }
 
   /**
-   * Returns whether this event passes, by the rules of Serf ({@code Invoke} in the agent's {@code
-   * event_handler.go}). A {@link StreamGap} is not an event of Serf and never passes.
+   * Returns whether an event matches this filter, by Serf's rules ({@code Invoke} in the Serf agent's {@code event_handler.go}). A {@link StreamGap} is not a Serf event and never matches.
    */
   public boolean delivers(SerfEvent event) {
     if (event instanceof StreamGap) {
@@ -130,7 +142,9 @@ public final class EventFilter {
     return new EventFilter(more);
   }
 
-  /** Returns whether a term names this event or query: {@code user:deploy}, not {@code user}. */
+  /**
+   * Returns whether a term selects this event or query by name, as {@code user:deploy} does and {@code user} does not.
+   */
   public boolean names(SerfEvent event) {
     return (event instanceof UserEvent user && terms.contains("user:" + user.name()))
         || (event instanceof QueryEvent query && terms.contains("query:" + query.name()));

@@ -11,31 +11,38 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Finds a moment when an agent handles no event: then a stream can end without harm to the agent,
- * see {@link EventStream}. Thread-safe.
- *
- * <p>An agent handles its events one after the other: it logs the event, then it runs the scripts
- * and fills the streams, in any order. So this sends a query to the agent alone and waits until the
- * stream delivers it: nothing older is in work then. If the log shows that the agent has begun with
- * a newer event by now, this tries again. ADR 7 has the figures.
+ * Waits until a Serf agent is not handling any event, so that a stream can be closed without crashing it; see {@link EventStream}. Thread-safe.
+ * <p>The Serf agent handles events sequentially: it logs an event, then runs the scripts and feeds the streams in any order. This class therefore sends a query to the local node only and waits until the stream delivers it, at which point all older events are done. If the log shows that the Serf agent has started on a newer event in the meantime, it retries. ADR 7 has the measurements.
  */
 final class IdleMoment {
-  /** Each query also reaches the other nodes, which drop it. */
+  /**
+   * Maximum number of attempts. It is limited because each query is also gossiped to the other nodes, which drop it.
+   */
   private static final int MAX_QUERIES = 20;
 
-  /** An agent that hangs delays the end of a stream by this. */
+  /**
+   * Timeout of each command, which bounds how long a hanging Serf agent delays closing a stream.
+   */
   static final Duration COMMAND_LIMIT = Duration.ofSeconds(1);
 
-  /** The agent rejects later answers, and delivers the query in any case. */
+  /**
+   * Timeout of the query. The Serf agent rejects later responses, but delivers the query regardless.
+   */
   private static final Duration NO_ANSWERS = Duration.ofMillis(10);
 
-  /** How long the line of the query may take to arrive, which the agent has written before. */
+  /**
+   * How long to wait for the query's own log line, which the Serf agent has already written.
+   */
   private static final Duration FIRST_LINE = Duration.ofMillis(200);
 
-  /** The same for one after it, if there is one. */
+  /**
+   * How long to wait for any further log line.
+   */
   private static final Duration NEXT_LINE = Duration.ofMillis(2);
 
-  /** What the agent logs before an event ({@code Agent.eventLoop} in agent.go, 0.9.4). */
+  /**
+   * The text that the Serf agent logs before it handles an event ({@code Agent.eventLoop} in agent.go, 0.9.4).
+   */
   private static final String BEGIN = "agent: Received event: ";
 
   private final SerfClientOptions options;
@@ -58,15 +65,16 @@ final class IdleMoment {
     notifyAll();
   }
 
-  /** Ends the wait. */
+  /**
+   * Cancels the wait.
+   */
   synchronized void cancel() {
     cancelled = true;
     notifyAll();
   }
 
   /**
-   * Runs an action at such a moment. Does nothing if there is none within the limit, if the agent
-   * does not answer, or if it has no scripts: without them it has never crashed.
+   * Runs an action while the Serf agent is idle. Does nothing if it does not become idle within the limit, does not respond, or has no script handlers; the crash has never been observed without them.
    */
   void run(Duration limit, Runnable action) {
     long end = System.nanoTime() + limit.toNanos();
@@ -96,7 +104,7 @@ final class IdleMoment {
         }
       }
     } catch (SerfException e) {
-      return; // The agent is away or hangs, or this thread is interrupted.
+      return; // The Serf agent is unavailable or hangs, or this thread was interrupted.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -113,7 +121,9 @@ final class IdleMoment {
     return !cancelled;
   }
 
-  /** Returns whether the agent has begun with no other event since the query. */
+  /**
+   * Returns whether the query is the last event that the Serf agent has started to handle.
+   */
   private static boolean isNewestEvent(LogStream log) {
     boolean newest = true;
     Duration patience = FIRST_LINE;

@@ -5,9 +5,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of the cluster as the agent sees it. Immutable.
- *
- * @param name the node's name, unique in the cluster; any characters, never empty from a real agent
+ * A member of the cluster as the Serf agent sees it. Immutable.
+ * @param name the node's name, which is unique in the cluster and may contain any characters; a real Serf agent never reports an empty one
  * @param addr its address (v4-mapped v6 addresses are converted to v4); null if missing or invalid
  * @param port its gossip port, 0 to 65535; not the port of any service
  * @param tags its tags, in no particular order
@@ -55,7 +54,7 @@ public record Member(
     return tags.getOrDefault(key, "");
   }
 
-  // Not the record's own: that one goes through invokedynamic and costs start-up time.
+  // Written by hand, because a record's generated toString uses invokedynamic, which slows startup.
   @Override
   public String toString() {
     return name + " " + addr + " " + status.word() + " " + tags;

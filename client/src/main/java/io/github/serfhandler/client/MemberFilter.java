@@ -55,9 +55,7 @@ public record MemberFilter(Map<String, String> tags, Set<MemberStatus> statuses,
   }
 
   /**
-   * Checks an expression with and without the group into which it is put: {@code a)(b} would
-   * compile there, and match something else.
-   *
+   * Validates a regular expression both alone and inside the group that will enclose it. For example, {@code a)(b} would compile inside the group and match something else.
    * @throws IllegalArgumentException if the expression is invalid
    */
   static void check(String what, String regex) {

@@ -5,15 +5,25 @@ package io.github.serfhandler.client;
  * {@code serf/serf.go}, 0.9.4).
  */
 public enum MemberStatus {
-  /** Reachable. */
+  /**
+   * The member is reachable.
+   */
   ALIVE("alive"),
-  /** Announced that it is leaving. */
+  /**
+   * The member has announced that it is leaving.
+   */
   LEAVING("leaving"),
-  /** Left gracefully. */
+  /**
+   * The member left gracefully.
+   */
   LEFT("left"),
-  /** No longer answers other members; it may still be running. */
+  /**
+   * The member does not respond to other members, although it may still be running.
+   */
   FAILED("failed"),
-  /** Unknown to the agent or to this version. */
+  /**
+   * The status is unknown to the Serf agent or to this library.
+   */
   NONE("none");
 
   private final String word;
@@ -22,12 +32,16 @@ public enum MemberStatus {
     this.word = word;
   }
 
-  /** Serf's name for it, for example {@code alive}. */
+  /**
+   * Returns Serf's name for this status, for example {@code alive}.
+   */
   public String word() {
     return word;
   }
 
-  /** Returns the status with this name of Serf; {@link #NONE} for an unknown name. */
+  /**
+   * Returns the status with the given Serf name, or {@link #NONE} if the name is unknown.
+   */
   public static MemberStatus ofWord(String word) {
     for (MemberStatus status : values()) {
       if (status.word.equals(word)) {

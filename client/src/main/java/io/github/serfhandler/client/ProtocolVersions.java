@@ -13,6 +13,8 @@ public record ProtocolVersions(
     int delegateMin,
     int delegateMax,
     int delegateCur) {
-  /** Those of a member that did not send any. */
+  /**
+   * The versions of a member that did not report any.
+   */
   public static final ProtocolVersions UNKNOWN = new ProtocolVersions(0, 0, 0, 0, 0, 0);
 }

@@ -1,11 +1,19 @@
 package io.github.serfhandler.client;
 
-/** When a query stops waiting for answers. */
+/**
+ * Determines when a query stops waiting for responses.
+ */
 public enum QueryEnd {
-  /** When all expected nodes have answered, or at the query's timeout. */
+  /**
+   * Stop when all expected nodes have responded, or at the query's timeout.
+   */
   ANSWERS,
-  /** When all expected nodes have acknowledged, or at the query's timeout; requests acks. */
+  /**
+   * Request acknowledgements, and stop when all expected nodes have sent one, or at the query's timeout.
+   */
   ACKS,
-  /** Only at the query's timeout. */
+  /**
+   * Stop only at the query's timeout.
+   */
   TIMEOUT
 }

@@ -5,7 +5,7 @@ import java.util.Objects;
 import java.util.Set;
 
 /** The complete result of a query. */
-@SuppressWarnings("deprecation") // Its supertype is for programs that were written for it.
+@SuppressWarnings("deprecation") // The deprecated supertype exists for backward compatibility.
 public final class QueryOutcome extends QueryStream {
   private final Set<String> acks;
   private final Map<String, Payload> answers;
@@ -13,10 +13,9 @@ public final class QueryOutcome extends QueryStream {
 
   /**
    * Creates a result.
-   *
    * @param acks nodes that acknowledged the query, if requested
-   * @param answers answers by node
-   * @param missing expected nodes that did not answer before the timeout
+   * @param answers responses by node
+   * @param missing expected nodes that did not respond before the timeout
    */
   public QueryOutcome(Set<String> acks, Map<String, Payload> answers, Set<String> missing) {
     this(
@@ -46,12 +45,16 @@ public final class QueryOutcome extends QueryStream {
     return acks;
   }
 
-  /** Returns the answers by node. */
+  /**
+   * Returns the responses by node.
+   */
   public Map<String, Payload> answers() {
     return answers;
   }
 
-  /** Returns the expected nodes that did not answer before the timeout. */
+  /**
+   * Returns the expected nodes that did not respond before the timeout.
+   */
   public Set<String> missing() {
     return done.missing();
   }

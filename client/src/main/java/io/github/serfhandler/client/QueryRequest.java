@@ -23,10 +23,14 @@ public record QueryRequest(
     QueryEnd end,
     Optional<Set<String>> expected,
     Duration repeatAfter) {
-  /** What Serf's default limit leaves for the payload and the names of nodes. */
+  /**
+   * Bytes available for the payload and the node filter under Serf's default query size limit.
+   */
   private static final int ROOM = 700;
 
-  /** So many other nodes pass on each answer to a repeated query as well. */
+  /**
+   * Minimum relay factor of a repeated query: the number of other nodes that relay each response.
+   */
   private static final int RELAYS = 2;
 
   public QueryRequest {
@@ -35,7 +39,9 @@ public record QueryRequest(
     expected = expected.map(Set::copyOf);
   }
 
-  /** A query that is sent once. */
+  /**
+   * Creates a query that is never repeated.
+   */
   public QueryRequest(
       String name,
       Payload payload,
@@ -60,8 +66,7 @@ public record QueryRequest(
   }
 
   /**
-   * Returns whether a query with this payload has room for the names of so many nodes as a filter,
-   * with Serf's default limits.
+   * Returns whether this payload and a filter with these node names fit into one query under Serf's default limits.
    */
   public static boolean hasRoom(Payload payload, Collection<String> names) {
     int size = payload.size();
@@ -71,7 +76,9 @@ public record QueryRequest(
     return size <= ROOM;
   }
 
-  /** Returns the same query for those who have not answered it; others relay the answers. */
+  /**
+   * Returns the retry of this query for the nodes that have not responded, with responses relayed by other nodes.
+   */
   QueryRequest again(Set<String> silent, Duration rest) {
     boolean isFiltered = !filterNodes.isEmpty() || hasRoom(payload, silent);
     return new QueryRequest(
@@ -92,7 +99,9 @@ public record QueryRequest(
     return builder(name).build();
   }
 
-  /** Starts a query with this name, which must not be empty. */
+  /**
+   * Returns a builder for a query with this name, which must not be empty.
+   */
   public static Builder builder(String name) {
     return new Builder(name);
   }
@@ -117,14 +126,18 @@ public record QueryRequest(
       this.name = name;
     }
 
-    /** Default empty. With Serf's defaults about 900 bytes fit, minus the names. */
+    /**
+     * Sets the payload; empty by default. With Serf's defaults, the limit is about 900 bytes minus the length of the names.
+     */
     @CanIgnoreReturnValue
     public Builder payload(Payload payload) {
       this.payload = payload;
       return this;
     }
 
-    /** Sends the query to these nodes only; default all. Each name counts towards its size. */
+    /**
+     * Sends the query only to these nodes instead of all. Each name adds to the query's size.
+     */
     @CanIgnoreReturnValue
     public Builder filterNodes(Collection<String> names) {
       this.filterNodes = List.copyOf(names);
@@ -142,7 +155,9 @@ public record QueryRequest(
       return this;
     }
 
-    /** Default zero, the agent's own: 3.2 s for up to 9 nodes, 6.4 s up to 99, 9.6 s up to 999. */
+    /**
+     * Sets the timeout. The default of zero selects the Serf agent's timeout: 3.2 s for up to 9 nodes, 6.4 s for up to 99, and 9.6 s for up to 999.
+     */
     @CanIgnoreReturnValue
     public Builder timeout(Duration timeout) {
       if (timeout.isNegative() || timeout.compareTo(Duration.ofDays(1)) > 0) {
@@ -152,7 +167,9 @@ public record QueryRequest(
       return this;
     }
 
-    /** Number of other nodes that relay a copy of each answer, 0 to 255; default 0. */
+    /**
+     * Sets the number of other nodes that relay a copy of each response, 0 to 255; default 0.
+     */
     @CanIgnoreReturnValue
     public Builder relayFactor(int nodes) {
       if (nodes < 0 || nodes > 255) {
@@ -163,8 +180,7 @@ public record QueryRequest(
     }
 
     /**
-     * Whether each matching node acknowledges that it received the query, even if nothing handles
-     * it there; default false.
+     * Sets whether each matching node acknowledges receipt of the query, even if it has no handler for it; default false.
      */
     @CanIgnoreReturnValue
     public Builder requestAck(boolean requestAck) {
@@ -172,7 +188,9 @@ public record QueryRequest(
       return this;
     }
 
-    /** Default {@link QueryEnd#ANSWERS}. */
+    /**
+     * Sets when the query stops waiting; default {@link QueryEnd#ANSWERS}.
+     */
     @CanIgnoreReturnValue
     public Builder end(QueryEnd end) {
       this.end = end;
@@ -187,9 +205,7 @@ public record QueryRequest(
     }
 
     /**
-     * Asks the expected nodes once more that are silent after this time: gossip can lose a query or
-     * an answer. Answers to both count. Only for queries that a node may get twice. Default zero,
-     * for never.
+     * Repeats the query once for the expected nodes that are still silent after this time, because gossip can lose a query or a response. Responses to either attempt are accepted. Use this only for queries that a node may safely receive twice. The default of zero disables the retry.
      */
     @CanIgnoreReturnValue
     public Builder repeatAfter(Duration time) {

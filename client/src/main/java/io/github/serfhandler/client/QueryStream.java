@@ -6,9 +6,7 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The results of a query one by one. They are complete when {@link SerfClient#query} returns. Not
- * thread-safe.
- *
+ * Iterates over the results of a query, which are already complete when {@link SerfClient#query} returns. Not thread-safe.
  * @deprecated Use {@link QueryOutcome}.
  */
 @Deprecated(since = "0.1", forRemoval = false)
@@ -17,7 +15,9 @@ public sealed class QueryStream implements AutoCloseable permits QueryOutcome {
 
   QueryStream() {}
 
-  /** Returns the next ack or answer, then always {@link QueryResult.Done}. */
+  /**
+   * Returns the next acknowledgement or response. After the last one, it always returns {@link QueryResult.Done}.
+   */
   public QueryResult next() {
     QueryOutcome outcome = collect();
     Queue<QueryResult> left = results;

@@ -16,15 +16,13 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 
 /**
- * Sends one query and collects its results; sends it once more on the same connection if the
- * request says so. Used once, by one thread.
- *
- * <p>To end before the query's timeout is safe for the agent, unlike the end of an event stream:
- * {@code queryResponseStream.Stream} ({@code ipc_query_response_stream.go}, Serf 0.9.4) returns at
- * its first failed send and logs one line.
+ * Sends one query and collects its results, repeating the query once on the same connection if the request asks for that. Used once, by one thread.
+ * <p>Unlike closing an event stream, ending a query before its timeout is safe for the Serf agent: {@code queryResponseStream.Stream} ({@code ipc_query_response_stream.go}, Serf 0.9.4) returns at its first failed send and logs one line.
  */
 final class RunningQuery {
-  /** Upper limit for the agent's own timeout: 40 s with Serf's wan profile. */
+  /**
+   * Upper bound for the Serf agent's default query timeout, which is 40 s with Serf's wan profile.
+   */
   private static final Duration AGENTS_OWN = Duration.ofSeconds(60);
 
   private final QueryRequest request;
@@ -34,10 +32,14 @@ final class RunningQuery {
   private final Set<String> acks = new HashSet<>();
   private final Map<String, Payload> answers = new HashMap<>();
 
-  /** The number of the first request on the connection. */
+  /**
+   * The sequence number of the first query request on the connection.
+   */
   private long first;
 
-  /** How many of the sent queries the agent has not ended yet. */
+  /**
+   * Number of sent queries that the Serf agent has not yet ended.
+   */
   private int running;
 
   /** Creates a query on its own connection, which the caller closes. */
@@ -87,7 +89,7 @@ final class RunningQuery {
       long number = wire.send(RpcCommand.QUERY, w -> write(query, w));
       first = first == 0 ? number : first;
       while (wire.receive(RpcCommand.QUERY, first, deadline) != number) {
-        accept(Replies.query(wire.reader())); // An answer to the query before.
+        accept(Replies.query(wire.reader())); // This record belongs to the previous query.
       }
       running++;
     } finally {
@@ -139,7 +141,7 @@ final class RunningQuery {
         && !answers.containsKey(from)
         && filter.test(from, record.payload())) {
       answers.put(from, record.payload());
-      missing.remove(from); // An answer proves that the query arrived, even if the ack was lost.
+      missing.remove(from); // A response proves that the query arrived, even if the ack was lost.
     }
   }
 }

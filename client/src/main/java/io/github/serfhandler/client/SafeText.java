@@ -1,11 +1,8 @@
 package io.github.serfhandler.client;
 
 /**
- * Makes text of unknown origin safe for a terminal, a log or a file. Stateless.
- *
- * <p>Each member of a cluster chooses its own name and tags. A line break in them would add a line,
- * an escape sequence would control the terminal, and invisible characters or direction marks would
- * show another name than the real one.
+ * Makes untrusted text safe for a terminal, a log or a file. Stateless.
+ * <p>Each member of a cluster chooses its own name and tags. A line break in them could forge a line, an escape sequence could control the terminal, and invisible characters or direction marks could disguise the real name.
  */
 public final class SafeText {
   private SafeText() {}
@@ -48,7 +45,7 @@ public final class SafeText {
 
   /** Returns whether all characters of the text are safe. */
   public static boolean isSafe(String text) {
-    // Not a stream, whose first use costs a process some milliseconds.
+    // Avoid a stream, whose first use costs a process several milliseconds.
     for (int i = 0; i < text.length(); i += Character.charCount(text.codePointAt(i))) {
       if (!isSafe(text.codePointAt(i))) {
         return false;
@@ -65,7 +62,9 @@ public final class SafeText {
     return isSafe(text) ? text : escape(text, false);
   }
 
-  /** Returns at most 80 characters of the text as {@link #quote(String, int)} does. */
+  /**
+   * Quotes the text like {@link #quote(String, int)}, with a limit of 80 characters.
+   */
   public static String quote(String text) {
     return quote(text, 80);
   }
@@ -82,19 +81,20 @@ public final class SafeText {
   }
 
   /**
-   * Returns at most so many characters of the text, with {@code ...} after them if it is longer. It
-   * is cut between two words, unless the last one is long.
+   * Truncates a text to at most {@code maxChars} characters and appends {@code ...} if it was longer. It is cut at a word boundary unless that would remove half of the allowed length or more.
    */
   public static String shorten(String text, int maxChars) {
     if (text.length() <= maxChars) {
       return text;
     }
-    // With the dots it is not longer than the limit: to shorten it again changes nothing.
+    // Leave room for the dots after a word boundary, so that shortening is idempotent.
     int blank = text.lastIndexOf(' ', maxChars - 3);
     return (blank > maxChars / 2 ? text.substring(0, blank) : cut(text, maxChars)) + "...";
   }
 
-  /** Returns the text with this character in place of each unsafe one. */
+  /**
+   * Replaces each unsafe character with the given one.
+   */
   public static String replace(String text, char replacement) {
     if (isSafe(text)) {
       return text;
@@ -104,7 +104,9 @@ public final class SafeText {
     return out.toString();
   }
 
-  /** Returns at most so many characters from the start, without half of a surrogate pair. */
+  /**
+   * Returns a prefix of at most {@code maxChars} characters that does not split a surrogate pair.
+   */
   private static String cut(String text, int maxChars) {
     boolean splits = Character.isHighSurrogate(text.charAt(maxChars - 1));
     return text.substring(0, splits ? maxChars - 1 : maxChars);

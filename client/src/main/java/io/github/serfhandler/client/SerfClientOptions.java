@@ -22,7 +22,9 @@ public record SerfClientOptions(
 
   private static final int QUEUE = 4096;
 
-  /** With the default streams. */
+  /**
+   * Creates options with the default stream behavior: a queue of 4096 records and automatic reconnection.
+   */
   public SerfClientOptions(
       InetSocketAddress address,
       String authKey,
@@ -32,7 +34,9 @@ public record SerfClientOptions(
     this(address, authKey, agentUid, connectTimeout, commandTimeout, QUEUE, true);
   }
 
-  /** All defaults: the agent at 127.0.0.1:7373, no auth key. */
+  /**
+   * Returns the default options: the Serf agent at 127.0.0.1:7373, without an auth key.
+   */
   public static SerfClientOptions defaults() {
     return builder().build();
   }
@@ -62,16 +66,17 @@ public record SerfClientOptions(
   }
 
   /**
-   * Returns random numbers.
-   *
-   * @deprecated Streams choose their pauses.
+   * Returns a source of random numbers.
+   * @deprecated Streams use a built-in backoff.
    */
   @Deprecated(since = "0.1", forRemoval = false)
   public DoubleSupplier random() {
     return Math::random;
   }
 
-  /** Never contains the auth key. */
+  /**
+   * Returns a description that never contains the auth key.
+   */
   @Override
   public String toString() {
     return "SerfClientOptions[%s, %s, connectTimeout %s, commandTimeout %s]"
@@ -94,20 +99,26 @@ public record SerfClientOptions(
 
     private Builder() {}
 
-    /** Default 127.0.0.1:7373. A host name is resolved at each connect, even if it already was. */
+    /**
+     * Sets the RPC address; default 127.0.0.1:7373. A host name is resolved again on every connect, even if the address is already resolved.
+     */
     @CanIgnoreReturnValue
     public Builder address(InetSocketAddress address) {
       this.address = address;
       return this;
     }
 
-    /** As {@link #address(InetSocketAddress)}. */
+    /**
+     * Sets the RPC address from a host and port; see {@link #address(InetSocketAddress)}.
+     */
     @CanIgnoreReturnValue
     public Builder address(String host, int port) {
       return address(InetSocketAddress.createUnresolved(host, port));
     }
 
-    /** The agent's {@code rpc_auth}; default {@code ""}, none. */
+    /**
+     * Sets the auth key, which is the Serf agent's {@code rpc_auth}. The default of {@code ""} means none.
+     */
     @CanIgnoreReturnValue
     public Builder authKey(String authKey) {
       this.authKey = authKey;
@@ -115,8 +126,7 @@ public record SerfClientOptions(
     }
 
     /**
-     * User ID of the agent. On this machine the auth key is only sent to programs of root, of the
-     * user of this process, and of this user; default: none.
+     * Sets the user ID of the Serf agent; default none. On this machine, the auth key is sent only to a process that belongs to root, to this process's user, or to this user.
      */
     @CanIgnoreReturnValue
     public Builder agentUid(int uid) {
@@ -124,7 +134,9 @@ public record SerfClientOptions(
       return this;
     }
 
-    /** Timeout for connect, handshake and authentication together; default 3 s. */
+    /**
+     * Sets the total timeout for connecting, the handshake and authentication; default 3 s.
+     */
     @CanIgnoreReturnValue
     public Builder connectTimeout(Duration timeout) {
       this.connectTimeout = positive("connectTimeout", timeout);
@@ -132,9 +144,7 @@ public record SerfClientOptions(
     }
 
     /**
-     * Timeout for a whole command: waiting for other commands of the same kind, the connect and the
-     * complete reply; default 10 s. Commands that make the agent wait have a minimum: join 15 s for
-     * each address, leave 20 s, key commands 30 s, tags and force-leave 10 s.
+     * Sets the timeout for a whole command, which covers waiting for other commands on the same connection, connecting, and the complete reply; default 10 s. Commands that make the Serf agent wait have a minimum: 15 s per address for join, 20 s for leave, 30 s for key commands, and 10 s for tags and force-leave.
      */
     @CanIgnoreReturnValue
     public Builder commandTimeout(Duration timeout) {
@@ -142,7 +152,9 @@ public record SerfClientOptions(
       return this;
     }
 
-    /** Maximum number of records that a stream holds for its consumer; default 4096. */
+    /**
+     * Sets the maximum number of records that a stream buffers for its consumer; default 4096.
+     */
     @CanIgnoreReturnValue
     public Builder queueCapacity(int records) {
       if (records < 1) {
@@ -152,7 +164,9 @@ public record SerfClientOptions(
       return this;
     }
 
-    /** Ends streams when they lose the connection; by default they reconnect. */
+    /**
+     * Makes streams end when they lose their connection. By default they reconnect.
+     */
     @CanIgnoreReturnValue
     public Builder noReconnect() {
       this.reconnects = false;
@@ -160,8 +174,7 @@ public record SerfClientOptions(
     }
 
     /**
-     * Lets streams reconnect, with pauses of their own.
-     *
+     * Makes streams reconnect. The argument is ignored in favor of the built-in backoff.
      * @deprecated This is the default.
      */
     @Deprecated(since = "0.1", forRemoval = false)
@@ -184,8 +197,7 @@ public record SerfClientOptions(
 
     /**
      * Has no effect.
-     *
-     * @deprecated Streams choose their pauses.
+     * @deprecated Streams use a built-in backoff.
      */
     @Deprecated(since = "0.1", forRemoval = false)
     @CanIgnoreReturnValue

@@ -1,8 +1,7 @@
 package io.github.serfhandler.client;
 
 /**
- * The agent rejected the command. The connection stays open. Programs decide by {@link #reason()};
- * the agent's text is for people.
+ * The Serf agent rejected the command. The connection stays open. Programs should branch on {@link #reason()}; the Serf agent's error text is meant for people.
  */
 public class SerfCommandException extends SerfException {
   private static final long serialVersionUID = 1L;
@@ -13,23 +12,35 @@ public class SerfCommandException extends SerfException {
     TOO_LARGE,
     /** The agent does not have the command or has disabled it; nothing was done. */
     UNSUPPORTED,
-    /** The query is over, or this node has answered it already. */
+    /**
+     * The query has ended, or this node has already responded to it.
+     */
     TOO_LATE,
     /** Any other reason; see {@link #agentText()}. */
     OTHER,
-    /** Never returned: {@link #OTHER}. */
+    /**
+     * Never returned; {@link #OTHER} is used instead.
+     */
     @Deprecated(since = "0.1", forRemoval = false)
     INVALID,
-    /** Never returned: {@link #TOO_LATE}. */
+    /**
+     * Never returned; {@link #TOO_LATE} is used instead.
+     */
     @Deprecated(since = "0.1", forRemoval = false)
     ALREADY_ANSWERED,
-    /** Never returned: {@link #OTHER}. */
+    /**
+     * Never returned; {@link #OTHER} is used instead.
+     */
     @Deprecated(since = "0.1", forRemoval = false)
     NOT_BROADCAST,
-    /** Never returned: {@link #OTHER}. */
+    /**
+     * Never returned; {@link #OTHER} is used instead.
+     */
     @Deprecated(since = "0.1", forRemoval = false)
     LEAVING,
-    /** Never returned: {@link #OTHER}, as a {@link SerfKeyException}. */
+    /**
+     * Never returned; a {@link SerfKeyException} with {@link #OTHER} is thrown instead.
+     */
     @Deprecated(since = "0.1", forRemoval = false)
     NODES_FAILED
   }
@@ -43,7 +54,9 @@ public class SerfCommandException extends SerfException {
     this.agentText = agentText;
   }
 
-  /** Returns the reason, or {@link Reason#OTHER} for an unknown text of the agent. */
+  /**
+   * Returns the reason, or {@link Reason#OTHER} if the Serf agent's error text is not recognized.
+   */
   public Reason reason() {
     return reason;
   }

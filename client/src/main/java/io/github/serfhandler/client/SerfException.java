@@ -3,10 +3,7 @@ package io.github.serfhandler.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Base class of the exceptions of this library; unchecked. The subclasses differ by what the caller
- * can do. The message is one line for users: operation, address of the agent, value and remedy. It
- * never contains a secret.
- *
+ * The unchecked base class of this library's exceptions. The subclasses differ in how the caller can react. The message is one line for users, with the operation, the Serf agent's address, the value and the remedy. It never contains a secret.
  * <p>Invalid arguments are reported by an {@link IllegalArgumentException} before anything is sent.
  */
 public abstract class SerfException extends RuntimeException {

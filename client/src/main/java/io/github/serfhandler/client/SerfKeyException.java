@@ -14,7 +14,9 @@ public final class SerfKeyException extends SerfCommandException {
     this.response = response;
   }
 
-  /** Returns the answers of the nodes. */
+  /**
+   * Returns the responses of the nodes.
+   */
   public KeyResponse response() {
     return response;
   }

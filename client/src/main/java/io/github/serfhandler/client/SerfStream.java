@@ -31,19 +31,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that an agent sends until the stream is closed, in their order. Thread-safe; several
- * threads may take records, and each record goes to one of them.
- *
- * <p>One daemon thread reads from the network into a queue of 4096 records and 4 MiB. If the
- * consumer is too slow, the newest records are dropped, a {@link StreamGap} takes their place, and
- * {@link #dropped} counts them. After a lost connection the stream reconnects, first after 20 ms,
- * later every 200 ms, and a {@link StreamGap} marks that an unknown number of records is missing.
- *
+ * An ordered stream of the records that a Serf agent sends until the stream is closed. Thread-safe; several threads may take records, and each record goes to exactly one of them.
+ * <p>One daemon thread reads from the network into a queue that holds at most 4 MiB and, by default, 4096 records. If the consumer is too slow, the newest records are dropped, a {@link StreamGap} replaces them, and {@link #dropped} counts them. After a lost connection the stream reconnects with a backoff from 20 ms to 200 ms, and a {@link StreamGap} indicates that an unknown number of records is missing.
  * @param <T> a record or a {@link StreamGap}
  */
 public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     permits EventStream, LogStream {
-  /** As sent; a single longer record still fits. */
+  /**
+   * Maximum total wire size of the queued records. An empty queue accepts a single larger record.
+   */
   private static final long MAX_QUEUE_BYTES = 4 << 20;
 
   private static final long FIRST_RETRY_NANOS = Duration.ofMillis(20).toNanos();
@@ -56,7 +52,9 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     T read(MsgpackReader in, int connection) throws IOException;
   }
 
-  /** A record that waits, with its size; a gap has none. */
+  /**
+   * A queued record with its wire size, which is 0 for a gap.
+   */
   private record Queued<T>(T item, long bytes) {}
 
   private final SerfClientOptions options;
@@ -81,7 +79,9 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
 
   private volatile boolean connected;
 
-  /** Why there are no more records. */
+  /**
+   * Why the stream has ended; null while it is open.
+   */
   @GuardedBy("this")
   private @Nullable SerfException end;
 
@@ -106,7 +106,9 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     thread.setDaemon(true);
   }
 
-  /** Subscribes on the calling thread, then starts the reader; closes this if that fails. */
+  /**
+   * Subscribes on the calling thread, then starts the reader thread. Closes the stream if that fails.
+   */
   void start() {
     boolean started = false;
     try {
@@ -136,7 +138,9 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     }
   }
 
-  /** As {@link #take} with a timeout; empty if no record arrived. Zero does not wait. */
+  /**
+   * Waits for the next record like {@link #take}, but returns empty after a timeout. A timeout of zero does not wait.
+   */
   public synchronized Optional<T> poll(Duration wait) {
     long nanos = Deadline.nanos(wait);
     long begin = System.nanoTime();
@@ -159,7 +163,9 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     }
   }
 
-  /** Iterates over records until the stream is closed; otherwise throws as {@link #take}. */
+  /**
+   * Iterates over the records until the stream is closed. Other failures are thrown as in {@link #take}.
+   */
   @Override
   public Iterator<T> iterator() {
     return new Iterator<>() {
@@ -189,7 +195,9 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     };
   }
 
-  /** Returns whether the agent is connected, as far as is known. */
+  /**
+   * Returns whether the stream is connected to the Serf agent, as far as is known.
+   */
   public boolean connected() {
     return connected;
   }
@@ -200,8 +208,7 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
   }
 
   /**
-   * Closes the stream; waiting threads get {@link SerfClosedException}, and records that were not
-   * taken are lost. Idempotent; takes up to about 200 ms if the agent hangs.
+   * Closes the stream. Waiting threads get a {@link SerfClosedException}, and unconsumed records are lost. Idempotent; takes up to about 200 ms if the Serf agent hangs.
    */
   @Override
   public void close() {
@@ -216,7 +223,7 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     }
     LockSupport.unpark(thread);
     if (open != null) {
-      open.wire.endRequests(); // Then the agent closes the connection.
+      open.wire.endRequests(); // The Serf agent reacts by closing the connection.
       join();
       open.wire.close();
     }
@@ -229,7 +236,9 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     return end == null;
   }
 
-  /** Returns whether a record is for the consumers. Called by the thread that reads. */
+  /**
+   * Returns whether to deliver a record to consumers. Called by the reader thread.
+   */
   boolean isForConsumers(T item) {
     return true;
   }
@@ -268,7 +277,9 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     notifyAll();
   }
 
-  /** Answers a query, and waits until the agent accepts the answer. */
+  /**
+   * Responds to a query, and waits until the Serf agent accepts the response.
+   */
   void respond(QueryEvent query, Payload answer) {
     Connection on;
     synchronized (this) {
@@ -291,14 +302,14 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
         throw end;
       }
       next = new Connection(current == null ? 1 : current.number + 1);
-      current = next; // Before it opens, so that close() can end it.
+      current = next; // Publish the connection before opening it, so that close() can abort it.
     }
     next.open();
     return next;
   }
 
   private void run() {
-    // What consumers get if an Error ends this thread.
+    // Consumers get this exception if an Error kills this thread.
     SerfException why =
         new SerfConnectionException(
             "the thread that read a stream of " + target + " has died", true, null);
@@ -330,14 +341,16 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
         }
         open = null;
       }
-      // A short subscription counts as a failure: an agent may accept it and send invalid data.
+      // A short-lived subscription does not reset the backoff, because the Serf agent may accept it and then send invalid data.
       delay = System.nanoTime() - begin > MAX_RETRY_NANOS ? FIRST_RETRY_NANOS : delay;
       LockSupport.parkNanos(delay - ThreadLocalRandom.current().nextLong(delay / 2));
       delay = Math.min(2 * delay, MAX_RETRY_NANOS);
     }
   }
 
-  /** Waits for the thread: a JVM exits some 300 ms later while one reads from a socket. */
+  /**
+   * Waits for the reader thread to end, because a thread blocked in a socket read delays the JVM's exit by about 300 ms.
+   */
   private void join() {
     try {
       thread.join(CLOSE_MILLIS);
@@ -347,8 +360,7 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
   }
 
   /**
-   * The subscription on one connection. One thread reads; any thread may answer a query, and the
-   * reading thread passes it the agent's reply.
+   * The subscription on one connection. One thread reads. Any thread may respond to a query, and the reader thread hands it the Serf agent's reply.
    */
   private final class Connection {
     final int number;
@@ -363,11 +375,7 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     }
 
     /**
-     * Subscribes, and waits until the agent has registered the stream. It replies to {@code stream}
-     * and {@code monitor} before it registers them ({@code handleStream}, {@code handleMonitor} in
-     * {@code ipc.go}, Serf 0.9.4), so events could be missed. It reads the next command only
-     * afterwards, so this sends one without effect: {@code stop} for request 0, which does not
-     * exist.
+     * Subscribes, and waits until the Serf agent has registered the stream. The Serf agent replies to {@code stream} and {@code monitor} before it registers them ({@code handleStream}, {@code handleMonitor} in {@code ipc.go}, Serf 0.9.4), so events could be missed. It reads the next command only after registering, so this method sends a no-op as a barrier: {@code stop} for request 0, which does not exist.
      */
     void open() {
       Deadline deadline = Deadline.in(options.commandTimeout());
@@ -418,8 +426,7 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     }
 
     /**
-     * Reads a record or the reply to a command, and returns the number of its request. Only after
-     * that of the subscription a record follows.
+     * Reads a stream record or the reply to a command, and returns its sequence number. Only a header with the subscription's sequence number is followed by a body.
      */
     private long readOne(@Nullable Deadline deadline) throws IOException {
       Reply reply = wire.next(deadline);

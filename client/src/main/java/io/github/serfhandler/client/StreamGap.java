@@ -3,9 +3,7 @@ package io.github.serfhandler.client;
 import io.github.serfhandler.client.LogStream.LogEvent;
 
 /**
- * Marks the place of missing records in a stream. Immutable. A consumer that keeps state must read
- * it again, for example with {@link SerfClient#members()}.
- *
+ * Marks the position of missing records in a stream. Immutable. A consumer that keeps state must reload it, for example with {@link SerfClient#members()}.
  * @param reason why records are missing
  * @param lost number of missing records; -1 if unknown
  */

@@ -6,9 +6,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Tags of the local agent to set and to delete; others are kept. Immutable.
- *
- * @param set new values by tag name; only values may be empty
+ * The tags to set and delete on the local Serf agent. All other tags are kept. Immutable.
+ * @param set new values by tag name; a value may be empty, but a name may not
  * @param delete names of tags to delete; missing ones are ignored
  */
 public record TagChange(Map<String, String> set, Set<String> delete) {

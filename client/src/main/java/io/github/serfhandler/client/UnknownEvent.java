@@ -1,8 +1,7 @@
 package io.github.serfhandler.client;
 
 /**
- * An event of a type that this version does not know. Immutable.
- *
- * @param event the agent's name for the type
+ * An event of a type unknown to this library. Immutable.
+ * @param event the Serf agent's name for the type
  */
 public record UnknownEvent(String event) implements SerfEvent {}

@@ -56,7 +56,7 @@ class AuthFakeAgentTest {
   @Test
   void doesNotSendTheKeyToAnotherUsersProgram() throws Exception {
     assumeTrue((int) Files.getAttribute(Path.of("/proc/self"), "unix:uid") == 0, "needs root");
-    // Answers any handshake, then prints everything else it receives.
+    // This listener accepts any handshake, then prints the next data that it receives.
     String listener =
         """
         import socket
@@ -98,7 +98,7 @@ class AuthFakeAgentTest {
   @Test
   void aMissingKeyIsAnAuthErrorAndLaterRepliesStillMatch() {
     try (SerfClient client = withKey("")) {
-      // The agent reads the unread body as another request, and answers that too.
+      // The agent takes the unread body for another request, and responds to that too.
       assertThatThrownBy(() -> client.setTags(TagChange.none().set("a", "b")))
           .isInstanceOf(SerfAuthException.class);
       assertThatThrownBy(() -> client.event("deploy", Payload.ofText("x")))

@@ -17,7 +17,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Commands with a single answer, against real agents. */
+/**
+ * Tests the commands that have a single response, against real Serf agents.
+ */
 class CommandsRealAgentIT {
 
   private static final String ODD_VALUE = "a=b,c:d\t\"é\" ";

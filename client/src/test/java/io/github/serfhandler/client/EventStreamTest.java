@@ -111,7 +111,9 @@ class EventStreamTest {
     assertThat(name(stream.take())).isEqualTo("next");
   }
 
-  /** The events of a slow consumer must not fill its memory. */
+  /**
+   * Events queued for a slow consumer must not exhaust its memory.
+   */
   @Test
   void limitsTheBytesThatWait() {
     EventStream stream = client.stream(EventFilter.all());

@@ -130,7 +130,7 @@ class FaultsRealAgentIT {
 
   private static void awaitEvent(EventStream stream, Predicate<SerfEvent> wanted) {
     while (!wanted.test(take(stream))) {
-      // Events of the previous round.
+      // Skip the events of the previous round.
     }
   }
 

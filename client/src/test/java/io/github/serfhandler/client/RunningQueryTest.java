@@ -242,7 +242,9 @@ class RunningQueryTest {
     assertThat(client.query(QueryRequest.of("q")).missing()).containsExactly("n2");
   }
 
-  /** The answers to both are on one connection, also while the second one starts. */
+  /**
+   * The responses to both queries arrive on one connection, even while the second query is starting.
+   */
   @Test
   void asksTheSilentNodesOnceMore() {
     agent.on(
@@ -292,7 +294,9 @@ class RunningQueryTest {
     Awaitility.await().until(() -> agent.connected() == 0);
   }
 
-  /** As another part of the process does, with a client of its own. */
+  /**
+   * Sends a query with a separate client, as another part of the process would.
+   */
   private QueryOutcome query(QueryRequest request) {
     try (SerfClient other = SerfClient.open(options().build())) {
       return other.query(request);

@@ -54,7 +54,9 @@ class SafeTextTest {
         .isEqualTo("a_\ud83d\ude00_");
   }
 
-  /** Java's own tables grow with each version; a format character always stays unsafe. */
+  /**
+   * Java's Unicode tables grow with each release, but a format character must always remain unsafe.
+   */
   @Test
   void escapesAllControlAndFormatCharacters() {
     for (int c = 0; c <= Character.MAX_CODE_POINT; c++) {

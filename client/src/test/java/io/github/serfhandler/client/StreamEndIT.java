@@ -12,7 +12,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class StreamEndIT {
   @RegisterExtension static final SerfCluster serf = SerfCluster.create();
 
-  /** The agent runs its scripts before or after it fills the streams, which differs each time. */
+  /**
+   * The agent runs its scripts either before or after it writes to the streams, and the order varies between runs.
+   */
   @Test
   void theAgentSurvivesWhileAScriptRuns() {
     SerfNode node =

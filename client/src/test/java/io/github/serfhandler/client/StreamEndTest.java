@@ -19,7 +19,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a stream does before its end, so that the agent does not crash. */
+/**
+ * Tests the steps that a stream takes before closing so that the Serf agent does not crash.
+ */
 @Timeout(600)
 class StreamEndTest {
   private final FakeAgent agent = FakeAgent.start();
@@ -40,7 +42,7 @@ class StreamEndTest {
 
   @AfterEach
   void close() {
-    agent.close(); // First, or each stream would wait for its query.
+    agent.close(); // Close the agent first. Otherwise each stream would wait for its query.
     client.close();
   }
 
@@ -111,7 +113,7 @@ class StreamEndTest {
   void aSecondCallClosesAtOnce() {
     EventStream stream = stream(EventFilter.all());
     CompletableFuture<Void> closing = Async.run(stream::close);
-    Request unused = agent.awaitRequest("query", 1); // Never delivered.
+    Request unused = agent.awaitRequest("query", 1); // This query is never delivered.
     stream.close();
     assertThatThrownBy(stream::take).isInstanceOf(SerfClosedException.class);
     closing.join();

@@ -157,7 +157,7 @@ class StreamsRealAgentIT {
             .build();
     assertThat(a.query(request).missing()).containsExactly("b");
     QueryEvent asked = (QueryEvent) next(onB, e -> true);
-    // Each node counts from the arrival of the query, so b may have some time left.
+    // Each node measures the timeout from the arrival of the query, so b may have some time left.
     assertThat(b.query(request).missing()).containsExactly("b");
     assertThatThrownBy(() -> onB.respond(asked, Payload.ofText("late")))
         .isInstanceOfSatisfying(

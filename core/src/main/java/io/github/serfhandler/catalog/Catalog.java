@@ -20,14 +20,11 @@ import java.util.TreeSet;
 /** All nodes of the cluster and the services that their tags describe. Immutable. */
 public final class Catalog {
   /**
-   * The instances of one service, by node.
-   *
-   * @param up those on alive nodes that are in service
-   * @param down those on alive nodes that are out of service
-   * @param excluded those that are out of service whatever the others do, and not in {@code down}:
-   *     they are {@linkplain ServiceRegistration#starting excluded from fail-open}, or in
-   *     maintenance
-   * @param failed those on failed nodes
+   * The instances of one service, each list ordered by node.
+   * @param up the healthy instances on alive nodes
+   * @param down the instances on alive nodes that are down and eligible for fail-open
+   * @param excluded the instances on alive nodes that stay out of rotation regardless of the others, because they are {@linkplain ServiceRegistration#starting excluded from fail-open} or in maintenance
+   * @param failed the instances on failed nodes
    */
   record Instances(
       List<Instance> up, List<Instance> down, List<Instance> excluded, List<Instance> failed) {
@@ -51,7 +48,8 @@ public final class Catalog {
     Collections.sort(sorted);
     List<Member> sortedMembers = new ArrayList<>(sorted.size());
     List<TagProblem> found = new ArrayList<>();
-    Set<String> ofNodes = new HashSet<>(); // Sorts each product once.
+    // Collect the products in a hash set first, so that each is sorted only once.
+    Set<String> ofNodes = new HashSet<>();
     int failures = 0;
     int running = 0;
     for (Node node : sorted) {
@@ -72,7 +70,9 @@ public final class Catalog {
     this.alive = running;
   }
 
-  /** Adds what a node has. A method of its own, so that Java compiles it in time. */
+  /**
+   * Adds a node's problems, products and services. This is a separate method so that the JIT compiles it early.
+   */
   private void add(
       Node node, boolean isAlive, List<TagProblem> allProblems, Set<String> allProducts) {
     if (!node.problems().isEmpty()) {
@@ -107,8 +107,7 @@ public final class Catalog {
   }
 
   /**
-   * Returns the catalog of these members; this one if they have not changed. Reads the tags of
-   * changed members only.
+   * Returns the catalog of these members, or this catalog if they have not changed. Only the tags of changed members are parsed.
    */
   public Catalog update(List<Member> members) {
     Map<String, Node> next = new LinkedHashMap<>(members.size() * 2);
@@ -125,7 +124,8 @@ public final class Catalog {
     if (!changed && next.size() == byName.size()) {
       return this;
     }
-    List<Node> almostSorted = new ArrayList<>(next.size()); // Takes the least time to sort.
+    // Keep the previous order, because a nearly sorted list sorts fastest.
+    List<Node> almostSorted = new ArrayList<>(next.size());
     for (Node node : nodes) {
       if (next.containsKey(node.name())) {
         almostSorted.add(next.get(node.name()));
@@ -139,7 +139,9 @@ public final class Catalog {
     return new Catalog(next, almostSorted);
   }
 
-  /** Returns the same with these nodes in place of those that have their names. */
+  /**
+   * Returns a copy in which the given nodes replace those with the same names.
+   */
   public Catalog with(List<Node> changed) {
     if (changed.isEmpty()) {
       return this;
@@ -151,7 +153,9 @@ public final class Catalog {
     return new Catalog(next, sorted);
   }
 
-  /** Reads the tags of a member, unless another one has the same: many do in a large cluster. */
+  /**
+   * Parses a member's tags, reusing the result for another member with identical tags, which is common in a large cluster.
+   */
   private static Node read(Member member, Map<Map<String, String>, Node> known) {
     Node same = known.get(member.tags());
     if (same != null && Addresses.isUsable(member.addr())) {
@@ -164,7 +168,7 @@ public final class Catalog {
           /* isRecorded= */ false);
     }
     Node node = TagReader.read(member);
-    // Problems have the name of the node, and entries of down can have its address.
+    // Do not share node-specific results: problems contain the node's name, and down entries may contain its address.
     if (node.problems().isEmpty() && !member.tags().containsKey("down")) {
       known.put(member.tags(), node);
     }
@@ -202,11 +206,7 @@ public final class Catalog {
   }
 
   /**
-   * Returns whether all instances of a service on alive nodes are out of service, and there are
-   * several. Then they are shown nevertheless: a shared database that fails, or a wrong check, must
-   * not empty the files. Those that their nodes {@linkplain ServiceRegistration#starting exclude},
-   * and those in maintenance, neither count nor are shown. Depends on nothing but the members, so
-   * that all nodes agree.
+   * Returns whether a service fails open: it has several instances on alive nodes, and all of them are down. They then stay in rotation, because a failing shared database or a faulty check must not empty the generated files. Instances that their nodes {@linkplain ServiceRegistration#starting exclude} and instances in maintenance are neither counted nor kept in rotation. The result depends only on the members, so all nodes agree.
    */
   public boolean isAllDown(String product, String service) {
     return isAllDown(instances(product, service));
@@ -258,17 +258,23 @@ public final class Catalog {
     }
   }
 
-  /** The number of failed members, whatever they run. */
+  /**
+   * Returns the number of failed members, regardless of their services.
+   */
   int failed() {
     return failed;
   }
 
-  /** The number of alive members, also this node. */
+  /**
+   * Returns the number of alive members, including this node.
+   */
   int alive() {
     return alive;
   }
 
-  /** The number of members that have left in order, or are leaving. */
+  /**
+   * Returns the number of members that have left gracefully or are leaving.
+   */
   int left() {
     return nodes.size() - alive - failed;
   }

@@ -4,23 +4,28 @@ import java.time.Duration;
 
 /**
  * Settings of the {@link MassLossGuard}. Immutable.
- *
- * @param enabled whether it retains anything
- * @param window the maximum time between two failures that count together
- * @param fraction it acts if more than this part of a service is lost; from 0 to below 1
- * @param minimum it acts if at least this number of instances is lost; 1 or more
- * @param hold the maximum time that it retains an instance; at least the window
+ * @param enabled whether the guard retains any instances
+ * @param window the maximum time between two failures that are treated as one loss
+ * @param fraction a failure affects most nodes if more than this fraction of all nodes is lost; from 0 (inclusive) to 1 (exclusive)
+ * @param minimum the minimum number of lost nodes, or lost instances of one service, that is a mass loss; 1 or more
+ * @param hold the maximum time for which the guard retains an instance; at least the window
  */
 public record GuardSettings(
     boolean enabled, Duration window, double fraction, int minimum, Duration hold) {
-  /** The longest window and hold time. */
+  /**
+   * The maximum window and hold time.
+   */
   public static final Duration MAX = Duration.ofDays(365);
 
-  /** 30 s, a half, 2 instances, 10 min. */
+  /**
+   * The defaults: a window of 30 s, a fraction of 0.5, a minimum of 2, and a hold time of 10 min.
+   */
   public static final GuardSettings DEFAULT =
       new GuardSettings(true, Duration.ofSeconds(30), 0.5, 2, Duration.ofMinutes(10));
 
-  /** Off. */
+  /**
+   * Settings that disable the guard.
+   */
   public static final GuardSettings OFF =
       new GuardSettings(false, DEFAULT.window, DEFAULT.fraction, DEFAULT.minimum, DEFAULT.hold);
 

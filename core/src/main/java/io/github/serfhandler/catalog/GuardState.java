@@ -6,30 +6,39 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What the {@link MassLossGuard} remembers from one pass to the next, also of another process.
- * Immutable. Times are in milliseconds.
- *
- * @param alive the services of the last pass, without retained instances; with those that were left
- *     out because they were out of service
+ * The state that {@link MassLossGuard} carries from one discovery pass to the next, possibly across processes. Immutable. Times have millisecond precision.
+ * @param alive the services of the last pass, without retained instances but including instances that were out of rotation
  * @param losses the instances that disappeared and may still be retained, in order
  * @param joins the instances that joined a service within the last window
- * @param wave the last run of losses in the cluster
+ * @param wave the most recent series of node losses in the cluster
  */
 public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave wave) {
 
-  /** Remembers nothing. */
+  /**
+   * The initial state, before any discovery pass.
+   */
   public static final GuardState EMPTY =
       new GuardState(View.EMPTY, List.of(), List.of(), Wave.NONE);
 
-  /** How an instance disappeared. */
+  /**
+   * The reason why an instance disappeared.
+   */
   public enum Cause {
-    /** Its node has failed. */
+    /**
+     * The instance's node has failed.
+     */
     FAILED("failed", "its node failed together with others"),
-    /** The Serf agent of this node no longer knows its node: it was restarted. */
+    /**
+     * The local Serf agent was restarted and does not know the instance's node.
+     */
     FORGOTTEN("forgotten", "the restarted Serf agent of this node has not found its node again"),
-    /** Its node has left in order, perhaps to restart. */
+    /**
+     * The instance's node has left gracefully, perhaps to restart.
+     */
     LEFT("left", "its Serf agent left, perhaps to restart"),
-    /** Its node is alive, and its tags describe no such instance any more. */
+    /**
+     * The instance's node is alive, but its tags have stopped describing the instance.
+     */
     UNTAGGED("untagged", "the tags of its node disappeared, perhaps for a moment");
 
     private final String word;
@@ -40,12 +49,16 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
       this.reason = reason;
     }
 
-    /** Returns the word in the guard's file. */
+    /**
+     * Returns the name of this cause in the guard's state file.
+     */
     public String word() {
       return word;
     }
 
-    /** Returns the cause of that word; a failure if the word is unknown. */
+    /**
+     * Parses a name from the guard's state file; returns {@link #FAILED} if the name is unknown.
+     */
     public static Cause of(String word) {
       for (Cause cause : values()) {
         if (cause.word.equals(word)) {
@@ -55,25 +68,27 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
       return FAILED;
     }
 
-    /** Returns whether this node has lost sight of the other one, which did not leave. */
+    /**
+     * Returns whether the local node lost contact with the instance's node, which did not leave gracefully.
+     */
     public boolean isOutOfSight() {
       return this == FAILED || this == FORGOTTEN;
     }
 
-    /** Returns the cause in words, for users. */
+    /**
+     * Returns a description of this cause for users.
+     */
     public String reason() {
       return reason;
     }
   }
 
   /**
-   * An instance that was alive and disappeared. Immutable.
-   *
-   * @param at when a pass first missed it
-   * @param before the number of instances that the service had before
-   * @param retained whether it stays in the files
-   * @param down whether it was out of service and left out; it counts as lost, and is never
-   *     retained
+   * An instance that was alive and then disappeared. Immutable.
+   * @param at when a discovery pass first found the instance missing
+   * @param before the number of instances that the service had before the loss
+   * @param retained whether the instance is kept in the generated files
+   * @param down whether the instance was out of rotation; such an instance counts as lost but is never retained
    */
   public record Loss(
       String product,
@@ -98,24 +113,20 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
     }
   }
 
-  /** An instance that joined a service which had others. Immutable. */
+  /**
+   * An instance that joined a service which already had other instances. Immutable.
+   */
   public record Join(String product, String service, Instance instance, Instant at) {}
 
   /**
-   * A run of losses anywhere in the cluster, with at most one window between two of them or found
-   * by successive passes. A node is lost if it was alive, and has failed or is unknown now.
-   * Immutable.
-   *
-   * <p>An agent that is cut off does not lose all others at once: it probes one after the other,
-   * and more and more slowly ({@code probe} and {@code awareness} in memberlist's {@code
-   * state.go}). ADR 4 has figures.
-   *
-   * @param failed the number of failed members at the last pass; -1 before the first
+   * A series of node losses anywhere in the cluster, in which consecutive losses are at most one window apart or are found by successive discovery passes. A node is lost if it was alive and is now failed or unknown. Immutable.
+   * <p>A Serf agent in a network partition does not lose all other members at once: it probes them one by one, at a decreasing rate ({@code probe} and {@code awareness} in memberlist's {@code state.go}). ADR 4 has measurements.
+   * @param failed the number of failed members at the last pass; -1 before the first pass
    * @param start when the first loss was seen
-   * @param last when the last one was seen, or the last return while most nodes were lost
+   * @param last when the latest loss was seen, or when a node last returned while most nodes were lost
    * @param growing whether the last pass saw a loss
-   * @param alive the number of alive members at the last pass; -1 if an older version saw it
-   * @param left the number of members that had left in order then
+   * @param alive the number of alive members at the last pass; -1 if an older release wrote the state
+   * @param left the number of members that had left gracefully at the last pass
    * @param lost the number of nodes that have failed in this wave
    * @param forgotten the number of nodes that the Serf agent has forgotten in this wave
    */
@@ -130,9 +141,11 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
       int forgotten) {
     static final Wave NONE = new Wave(-1, Instant.EPOCH, Instant.EPOCH, false, -1, 0, 0, 0);
 
-    /** Continues with the members of now. */
+    /**
+     * Returns this wave updated with the current member counts.
+     */
     Wave next(Catalog now, Instant time, GuardSettings settings) {
-      // A time in the future comes from a clock that was set back.
+      // A timestamp in the future means that the clock was set back.
       Instant knownStart = start.isAfter(time) ? time : start;
       Instant knownLast = last.isAfter(time) ? time : last;
       if (failed < 0) {
@@ -140,15 +153,15 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
       }
       int failing = now.failed() - failed;
       int more = now.alive() - alive;
-      // Who leaves in order is not lost, and who returns from there was not. Serf forgets those who
-      // failed or left, after a day or when it restarts; they were not alive.
+      // A graceful leave is not a loss, and a rejoin after one is not a recovery. Serf also forgets failed and left members, after a day or on restart; those were not alive and are not losses either.
       int leaving = Math.max(now.left() - left, Math.min(0, -more));
       int vanishing = Math.min(-more - leaving - failing, Math.max(0, -more));
       boolean isOver = isOver(time, settings);
       boolean isGrowing = failing > 0 || vanishing > 0;
       boolean isReturning = more > 0 && isMost(settings);
       int lostBefore = isOver ? 0 : lost;
-      boolean isAlone = now.nodes().size() <= 1; // It has forgotten the failed ones as well.
+      // A Serf agent that knows only itself has also forgotten the failed nodes.
+      boolean isAlone = now.nodes().size() <= 1;
       return new Wave(
           now.failed(),
           isGrowing && isOver ? time : knownStart,
@@ -160,13 +173,17 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
           Math.max(0, (isOver ? 0 : forgotten) + vanishing + (isAlone ? lostBefore : 0)));
     }
 
-    /** Returns whether most nodes are lost: then this node is the one that lost its network. */
+    /**
+     * Returns whether most nodes are lost, which suggests that the local node is the one that is partitioned.
+     */
     boolean isMost(GuardSettings settings) {
       int all = lost + forgotten;
       return all >= settings.minimum() && all > settings.fraction() * (all + alive);
     }
 
-    /** Returns whether the next loss begins another wave. */
+    /**
+     * Returns whether this wave has ended, so that the next loss starts a new wave.
+     */
     boolean isOver(Instant now, GuardSettings settings) {
       return !growing
           && now.isAfter(last.plus(isMost(settings) ? settings.hold() : settings.window()));
@@ -178,7 +195,9 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
     joins = List.copyOf(joins);
   }
 
-  /** Written out: a start of {@code members} would pay 40 ms for the first generated one. */
+  /**
+   * Implemented explicitly because the first call of a generated record {@code equals} would add 40 ms to the startup of the {@code members} command.
+   */
   @Override
   public boolean equals(Object other) {
     return other instanceof GuardState that
@@ -187,7 +206,9 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
         && hasSameEvents(that);
   }
 
-  /** Returns whether losses, joins and the last wave are the same, whatever is alive. */
+  /**
+   * Returns whether both states have the same losses, joins and wave, ignoring the alive instances.
+   */
   public boolean hasSameEvents(GuardState that) {
     return losses.equals(that.losses)
         && joins.equals(that.joins)

@@ -6,13 +6,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A place where a service can be reached. Immutable. Ordered by the node's name in {@link
- * NaturalOrder}, then port, then address.
- *
- * @param node the name of the node that runs it; any characters
- * @param addr its address, the node's or its own
- * @param port its port; 0 if it has none
- * @param source what its node registered; not compared
+ * A network endpoint of a service. Immutable. Instances are ordered by node name in {@link NaturalOrder}, then by port, then by address.
+ * @param node the name of the node that runs the instance; may contain any characters
+ * @param addr the service's own address if it has one, otherwise the node's address
+ * @param port the port; 0 if the service has none
+ * @param source the registration that the node published; ignored in comparisons
  */
 public record Instance(String node, InetAddress addr, int port, ServiceRegistration source)
     implements Comparable<Instance> {
@@ -29,12 +27,12 @@ public record Instance(String node, InetAddress addr, int port, ServiceRegistrat
   }
 
   /**
-   * Returns the instances that get a share of the load, for readers that know no weights; all if
-   * none does.
+   * Returns the instances with a positive weight, for consumers that do not support weights. If every weight is 0, returns all instances.
    */
   public static List<Instance> withLoad(List<Instance> instances) {
     for (Instance one : instances) {
-      if (one.source.weight() == 0) { // Rare, and a list for each service would take time.
+      // Weight 0 is rare, so the filtered list is only built when needed.
+      if (one.source.weight() == 0) {
         List<Instance> loaded =
             instances.stream().filter(instance -> instance.source.weight() > 0).toList();
         return loaded.isEmpty() ? instances : loaded;
@@ -55,7 +53,7 @@ public record Instance(String node, InetAddress addr, int port, ServiceRegistrat
     return order;
   }
 
-  // Faster than a record's own methods, which matters with ten thousand instances.
+  // Faster than the generated record methods, which matters with ten thousand instances.
   @Override
   public boolean equals(Object other) {
     return other instanceof Instance that

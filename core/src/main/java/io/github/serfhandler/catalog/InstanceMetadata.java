@@ -14,16 +14,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What an application has registered of one instance of its service, beyond its place. Immutable.
- *
- * @param labels its tags and metadata
- * @param taggedAddresses other places where it can be reached, by the name of a network, as {@code
- *     wan}
- * @param weights its share of the load as its application has registered it; {@link Weights#NONE}
- *     if only the tags of its node have one
- * @param isWarning whether a check warns, so that it works and needs attention
- * @param listing its IDs and checks; only in the record of its node
- * @param checks what its checks tell other nodes; only in the record of its node
+ * The details that an application has registered for a service instance, other than its address and port. Immutable.
+ * @param labels the tags and metadata
+ * @param taggedAddresses additional addresses of the instance by network name, such as {@code wan}
+ * @param weights the load-balancing weights that the application registered; {@link Weights#NONE} if only the node's tags define a weight
+ * @param isWarning whether a check is in the warning state, so that the instance is healthy but needs attention
+ * @param listing the service IDs and checks; only present in the node's service record
+ * @param checks what other nodes need to know about the checks; only present in the node's service record
  */
 public record InstanceMetadata(
     ServiceMetadata labels,
@@ -32,27 +29,39 @@ public record InstanceMetadata(
     boolean isWarning,
     Listing listing,
     CheckProfile checks) {
-  /** Nothing beyond place and state. */
+  /**
+   * Empty metadata.
+   */
   public static final InstanceMetadata NONE = new InstanceMetadata(ServiceMetadata.NONE);
 
   private static final int MAX_ADDRESSES = 16;
   private static final int MAX_NAME = 255;
   private static final int MAX_WEIGHT = 65_535;
 
-  /** A place where a service can be reached: a host name or an address, and a port. Immutable. */
+  /**
+   * An additional endpoint of a service: a host name or IP address, and a port. Immutable.
+   */
   public record TaggedAddress(String address, int port) {}
 
-  /** The shares of the load while all checks pass and while one warns; 0 for none. Immutable. */
+  /**
+   * The load-balancing weights of an instance while all checks pass and while a check warns. Weight 0 means no traffic. Immutable.
+   */
   public record Weights(int passing, int warning) {
-    /** Not registered. */
+    /**
+     * Indicates that no weights were registered.
+     */
     public static final Weights NONE = new Weights(-1, -1);
 
-    /** Returns the share that an instance has now. */
+    /**
+     * Returns the weight that applies to the instance's current check status.
+     */
     public int now(InstanceMetadata instance) {
       return instance.isWarning() ? warning : passing;
     }
 
-    /** Returns the larger one. */
+    /**
+     * Returns the larger of the two weights.
+     */
     public int max() {
       return Math.max(passing, warning);
     }
@@ -65,7 +74,9 @@ public record InstanceMetadata(
             : Collections.unmodifiableSortedMap(new TreeMap<>(taggedAddresses));
   }
 
-  /** Creates one without a {@link CheckProfile}. */
+  /**
+   * Creates metadata without a {@link CheckProfile}.
+   */
   public InstanceMetadata(
       ServiceMetadata labels,
       SortedMap<String, TaggedAddress> taggedAddresses,
@@ -75,7 +86,9 @@ public record InstanceMetadata(
     this(labels, taggedAddresses, weights, isWarning, listing, CheckProfile.NONE);
   }
 
-  /** Creates one without a listing. */
+  /**
+   * Creates metadata without a {@link Listing} or {@link CheckProfile}.
+   */
   public InstanceMetadata(
       ServiceMetadata labels,
       SortedMap<String, TaggedAddress> taggedAddresses,
@@ -84,54 +97,72 @@ public record InstanceMetadata(
     this(labels, taggedAddresses, weights, isWarning, Listing.NONE);
   }
 
-  /** Returns the same with other tags and metadata. */
+  /**
+   * Returns a copy with the given tags and metadata.
+   */
   public InstanceMetadata with(ServiceMetadata others) {
     return new InstanceMetadata(others, taggedAddresses, weights, isWarning, listing, checks);
   }
 
-  /** Returns the same with another listing. */
+  /**
+   * Returns a copy with the given listing.
+   */
   public InstanceMetadata with(Listing other) {
     return listing.equals(other)
         ? this
         : new InstanceMetadata(labels, taggedAddresses, weights, isWarning, other, checks);
   }
 
-  /** Returns the same with another profile of its checks. */
+  /**
+   * Returns a copy with the given check profile.
+   */
   public InstanceMetadata with(CheckProfile other) {
     return other.isEmpty() && checks.isEmpty()
         ? this
         : new InstanceMetadata(labels, taggedAddresses, weights, isWarning, listing, other);
   }
 
-  /** Creates one with tags and metadata only. */
+  /**
+   * Creates instance metadata that has only tags and key/value metadata.
+   */
   public InstanceMetadata(ServiceMetadata labels) {
     this(labels, Collections.emptySortedMap(), Weights.NONE, /* isWarning= */ false);
   }
 
-  /** Returns the same with or without a check that warns. */
+  /**
+   * Returns a copy with the given warning state.
+   */
   public InstanceMetadata withWarning(boolean warns) {
     return new InstanceMetadata(labels, taggedAddresses, weights, warns, listing, checks);
   }
 
-  /** Returns the same with other shares of the load. */
+  /**
+   * Returns a copy with the given weights.
+   */
   public InstanceMetadata with(Weights others) {
     return weights.equals(others)
         ? this
         : new InstanceMetadata(labels, taggedAddresses, others, isWarning, listing, checks);
   }
 
-  /** Returns whether its application has registered its share of the load. */
+  /**
+   * Returns whether the application has registered weights.
+   */
   public boolean hasWeights() {
-    // The first call of a record's equals takes 10 ms, which each event would pay.
+    // Avoids the generated record equals, whose first call would add 10 ms to every event.
     return weights.passing != Weights.NONE.passing || weights.warning != Weights.NONE.warning;
   }
 
-  /** Returns whether there is nothing beyond place, state, listing and check profile. */
+  /**
+   * Returns whether there are no tags, metadata, tagged addresses, weights or warning. The listing and the check profile are ignored.
+   */
   public boolean isEmpty() {
     return labels.isEmpty() && taggedAddresses.isEmpty() && !hasWeights() && !isWarning;
   }
 
-  /** Returns the content that {@link #of} reads, without empty members. */
+  /**
+   * Returns the JSON form that {@link #of} reads. Empty fields are omitted.
+   */
   public JsonObject content() {
     JsonObject.Builder content = JsonObject.builder();
     if (!labels.tags().isEmpty()) {
@@ -167,7 +198,9 @@ public record InstanceMetadata(
     return isWarning ? content.put("warning", true).build() : content.build();
   }
 
-  /** Reads a content. Any member can send it, so whatever is not as it should be is ignored. */
+  /**
+   * Parses the JSON form. Any cluster member can send it, so invalid fields are ignored.
+   */
   public static InstanceMetadata of(JsonObject content) {
     SortedMap<String, TaggedAddress> addresses = new TreeMap<>();
     for (Map.Entry<String, JsonValue> entry : object(content, "addresses").members().entrySet()) {
@@ -204,7 +237,9 @@ public record InstanceMetadata(
     return !text.isEmpty() && text.length() <= MAX_NAME && SafeText.isSafe(text);
   }
 
-  /** Returns a number from 0 to a maximum, or a default for anything else. */
+  /**
+   * Returns the field's value if it is a number from 0 to {@code max}, otherwise {@code other}.
+   */
   private static int number(JsonObject content, String name, int max, int other) {
     if (content.member(name).orElse(null) instanceof JsonNumber number) {
       int value = Addresses.number(number.text());

@@ -11,36 +11,35 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * How Consul's catalog lists an instance: with the ID, the name and the checks that its application
- * has registered. Immutable. These texts can have any visible characters, so only the HTTP API
- * shows them.
- *
- * @param entries one for each registration at this place, as for workers without a port; empty if
- *     only the settings or the tags name the instance
- * @param isInMaintenance whether somebody has taken it out of use with Consul's maintenance mode.
- *     Then it stays out, also if no other instance is left
+ * The service IDs, names and checks of an instance as its application registered them, for the Consul-compatible catalog. Immutable. These strings can contain any visible characters, so only the HTTP API shows them.
+ * @param entries one entry for each registration at this address and port (several, for example, for workers without a port); empty if the instance is only defined by settings or tags
+ * @param isInMaintenance whether the instance is in Consul's maintenance mode, which keeps it out of rotation even if no other instance is left
  */
 public record Listing(List<Entry> entries, boolean isInMaintenance) {
-  /** Nothing of all this. */
+  /**
+   * A listing with no entries and no maintenance mode.
+   */
   public static final Listing NONE = new Listing(List.of(), false);
 
-  /** The longest notes and output of a check, in characters. */
+  /**
+   * Maximum length of a check's notes and of its output, in characters.
+   */
   public static final int MAX_NOTE = 200;
 
-  /** The most entries that other nodes read. */
+  /**
+   * Maximum number of entries that other nodes read.
+   */
   public static final int MAX_ENTRIES = 1000;
 
   private static final int MAX_TEXT = 300;
   private static final int MAX_CHECKS = 64;
 
   /**
-   * A registration. Immutable.
-   *
-   * @param name as it was sent if that is no {@linkplain NameRules legal name}; otherwise empty
-   * @param hasAddress whether it has named an IP address
-   * @param unused its members that change nothing, for clients that read them
-   * @param labels its own tags and metadata, if there are several entries: the instance has those
-   *     of all
+   * One service registration. Immutable.
+   * @param name the service name as registered if it is not a {@linkplain NameRules legal name}; otherwise empty
+   * @param hasAddress whether the registration specified an IP address
+   * @param unused JSON fields that have no effect and are only kept for clients that read them back
+   * @param labels this registration's own tags and metadata if there are several entries; the instance has the union of all
    */
   public record Entry(
       String id,
@@ -53,19 +52,20 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
       checks = List.copyOf(checks);
     }
 
-    /** Returns the same with another ID. */
+    /**
+     * Returns a copy with the given ID.
+     */
     public Entry withId(String other) {
       return new Entry(other, name, hasAddress, checks, unused, labels);
     }
   }
 
   /**
-   * A check of a registration. Immutable.
-   *
-   * @param type as {@code ttl}
+   * A health check of a registration. Immutable.
+   * @param type the check type, such as {@code ttl}
    * @param status {@code passing}, {@code warning} or {@code critical}
-   * @param output not compared: other words alone are no reason to tell all nodes
-   * @param isOfNode whether it counts for all services of the node
+   * @param output the check's output; ignored by {@code equals} so that a change of output alone is not broadcast to all nodes
+   * @param isOfNode whether this is a node check, which applies to all services of the node
    */
   public record Check(
       String id,
@@ -79,17 +79,23 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
     public static final String WARNING = "warning";
     public static final String CRITICAL = "critical";
 
-    /** The type of the checks that stand for maintenance. */
+    /**
+     * The type of the checks that represent maintenance mode.
+     */
     public static final String MAINTENANCE = "maintenance";
 
-    /** Returns the check that stands for the maintenance of a service. */
+    /**
+     * Returns the check that represents the maintenance mode of a service.
+     */
     public static Check ofMaintenance(String serviceId, String reason, String output) {
       String id = "_service_maintenance:" + serviceId;
       return new Check(
           id, "Service Maintenance Mode", MAINTENANCE, CRITICAL, reason, output, false);
     }
 
-    /** Returns the check that stands for the maintenance of a node. */
+    /**
+     * Returns the check that represents the maintenance mode of a node.
+     */
     public static Check ofNodeMaintenance(String reason, String output) {
       return new Check(
           "_node_maintenance",
@@ -105,7 +111,9 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
       return status.equals(CRITICAL);
     }
 
-    /** Returns the same with another result. */
+    /**
+     * Returns a copy with the given status and output.
+     */
     public Check with(String otherStatus, String otherOutput) {
       return new Check(id, name, type, otherStatus, notes, otherOutput, isOfNode);
     }
@@ -131,7 +139,9 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
     entries = List.copyOf(entries);
   }
 
-  /** Adds the members that {@link #of} reads; none that are empty. */
+  /**
+   * Adds the JSON fields that {@link #of} reads. Empty fields are omitted.
+   */
   void addTo(JsonObject.Builder content) {
     if (!entries.isEmpty()) {
       content.put("entries", JsonArray.of(entries.stream().map(Listing::json).toList()));
@@ -171,7 +181,9 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
     }
   }
 
-  /** Reads a content. Any member can send it, so whatever is not as it should be is ignored. */
+  /**
+   * Parses the JSON form. Any cluster member can send it, so invalid fields are ignored.
+   */
   static Listing of(JsonObject content) {
     List<Entry> entries = new ArrayList<>();
     for (JsonObject entry : withIds(content, "entries", MAX_ENTRIES)) {
@@ -200,7 +212,9 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
         isSet(json, "node"));
   }
 
-  /** A member of another type would keep clients from reading all instances of the service. */
+  /**
+   * Returns the pass-through fields of an entry, forced to their expected types. A field of the wrong type would prevent clients from reading any instance of the service.
+   */
   private static JsonObject unused(JsonObject entry) {
     if (!(entry.member("unused").orElse(null) instanceof JsonObject sent)) {
       return JsonObject.EMPTY;

@@ -24,59 +24,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Retains the last known instances of a service while the reason for their disappearance is
- * probably not that they ended. Not thread-safe.
- *
- * <p>It looks for evidence of four cases. Everything else disappears at once.
- *
- * <table>
- * <caption>What is retained, and until when</caption>
- * <tr><th>what this node sees</th><th>what has probably happened</th><th>what stays</th></tr>
- * <tr><td>Most nodes have failed, at least two; or its Serf agent no longer knows most nodes, or
- *     knows only itself</td>
- *     <td>This node has lost its network, or its Serf agent was restarted.</td>
- *     <td>All instances of these nodes, for the hold time (10 min). If most nodes return, the
- *     others have one window (30 s) to follow.</td></tr>
- * <tr><td>Its Serf agent no longer knows a node that was alive at the last pass</td>
- *     <td>The agent was restarted, and has found only some of the others yet.</td>
- *     <td>All instances of this node, for one window.</td></tr>
- * <tr><td>All instances of a service have failed, at least two; most nodes are alive</td>
- *     <td>A rack is cut off, or it has no power.</td>
- *     <td>These instances, for the hold time, until there is a new one. If one of them returns, the
- *     others have the rest of the window.</td></tr>
- * <tr><td>The last instance of a service has left in order, or lost its tags</td>
- *     <td>Serf was restarted on all nodes at once, or has read its settings again, which erases tags
- *     that were set at run time.</td>
- *     <td>All instances that disappeared like this within the last 10 s, until this time is
- *     over. If this node's Serf agent then forgets their nodes, the first case
- *     counts.</td></tr>
- * <tr><td>Some nodes have failed; others run the same services, or it was the only instance</td>
- *     <td>A host is dead.</td><td>Nothing.</td></tr>
- * <tr><td>The node of a dead host returns without its tags</td>
- *     <td>The machine has booted, and its services are still starting.</td><td>Nothing.</td></tr>
- * <tr><td>An instance has left or lost its tags; others stay, or the tags say that it was removed
- *     </td>
- *     <td>Somebody has ended it.</td><td>Nothing.</td></tr>
- * <tr><td>An instance was {@code down} when it disappeared</td>
- *     <td>It was drained, or did not work.</td><td>Nothing, but it counts as one of its
- *     service.</td></tr>
- * </table>
- *
- * <p><b>What counts together.</b> Losses anywhere in the cluster, while the next one follows within
- * the window: a {@link GuardState.Wave}. So instances that an earlier pass has removed come back if
- * the evidence appears later.
- *
- * <p><b>What replaces an instance</b> ends its retention, also while it is still {@code down}: an
- * instance at the same address and port; its own node, if that is alive and describes something
- * new; and each new instance beyond the number before the loss, for one of the others. The active
- * instance of an active/standby service replaces all others.
- *
- * <p><b>The services of this node</b> do not need evidence: see {@link Own}.
+ * Retains the last known instances of a service when they disappear from Serf but are probably still running. Not thread-safe.
+ * <p>The guard looks for evidence of the first four cases below. In all other cases an instance is removed immediately.
+ * <table> <caption>What is retained, and for how long</caption> <tr><th>Observation</th><th>Probable cause</th><th>Retained</th></tr> <tr><td>Most nodes, and at least two, have failed; or the local Serf agent has forgotten most nodes or knows only itself.</td> <td>This node is partitioned from the network, or its Serf agent was restarted.</td> <td>All instances of those nodes, for the hold time (10 min). If most nodes return, the others have one window (30 s) to follow.</td></tr> <tr><td>The local Serf agent has forgotten a node that was alive at the last pass.</td> <td>The Serf agent was restarted and has not yet found all other nodes.</td> <td>All instances of that node, for one window.</td></tr> <tr><td>All instances of a service, and at least two, have failed, but most nodes are alive.</td> <td>A rack is partitioned or has lost power.</td> <td>Those instances, for the hold time or until a new instance appears. If one of them returns, the others have the rest of the window.</td></tr> <tr><td>The last instance of a service has left gracefully or lost its tags.</td> <td>Serf was restarted on all nodes at once, or has reloaded its configuration, which erases tags that were set at run time.</td> <td>Each instance that disappeared in this way, for 10 s. If the local Serf agent then forgets their nodes, the first case applies.</td></tr> <tr><td>Some nodes have failed, and either other nodes run the same services or the service had only one instance.</td> <td>A host has crashed.</td><td>Nothing.</td></tr> <tr><td>The node of a crashed host returns without its tags.</td> <td>The machine has rebooted, and its services are still starting.</td><td>Nothing.</td></tr> <tr><td>An instance has left or lost its tags, and either other instances remain or the tags show that it was removed.</td> <td>The instance was stopped on purpose.</td><td>Nothing.</td></tr> <tr><td>An instance was {@code down} when it disappeared.</td> <td>It was drained or unhealthy.</td><td>Nothing, but it counts as an instance of its service.</td></tr> </table>
+ * <p><b>Grouping of losses.</b> Losses anywhere in the cluster form one {@link GuardState.Wave} as long as each follows the previous one within the window. Instances that an earlier pass removed are therefore restored if the evidence appears later.
+ * <p><b>Replacement.</b> Retention ends when an instance is replaced, even if the replacement is still {@code down}. An instance is replaced by a new instance at the same address and port, or when its own node is alive and announces a new service. In addition, each new instance in excess of the count before the loss replaces one lost instance. The active instance of an active/standby service replaces all others.
+ * <p><b>Local services</b> need no evidence; see {@link Own}.
  */
 public final class MassLossGuard {
   /**
-   * Serf needs 2 to 4 s to leave, start and join again. The serf-handler of a node sets lost tags
-   * again within a second or two, or up to 5 s after another change of the tags.
+   * How long instances are retained for a possible restart of Serf. Serf needs 2 to 4 s to leave, start and rejoin. serf-handler restores lost tags within 1 to 2 s, or up to 5 s after another tag change.
    */
   static final Duration RESTART = Duration.ofSeconds(10);
 
@@ -85,14 +42,14 @@ public final class MassLossGuard {
   private List<RetainedInstance> added = List.of();
 
   /**
-   * What this node knows about its own services without Serf. Immutable.
-   *
-   * @param node its name, if all its services that work and have lost their tags are known: then
-   *     none is retained for a lost tag; otherwise empty
-   * @param instances its instances that work although its tags do not describe them now
+   * What the local node knows about its own services independently of Serf. Immutable.
+   * @param node the local node's name if {@code instances} is complete, in which case no local instance is retained merely because it lost its tag; otherwise empty
+   * @param instances the local instances that are healthy but currently missing from the node's tags
    */
   public record Own(String node, List<Instance> instances) {
-    /** Nothing. */
+    /**
+     * Indicates that nothing is known about the local services.
+     */
     public static final Own UNKNOWN = new Own("", List.of());
 
     public Own {
@@ -100,23 +57,24 @@ public final class MassLossGuard {
     }
   }
 
-  /** Continues from a state, perhaps of another process. */
+  /**
+   * Creates a guard that resumes from a saved state, which another process may have written.
+   */
   public MassLossGuard(GuardSettings settings, GuardState state) {
     this.settings = settings;
     this.state = state;
   }
 
-  /** Returns the view to show now, in a process that stays and knows no service of its own. */
+  /**
+   * Runs one pass and returns the view including retained instances. This overload is for a long-running process that knows no local services.
+   */
   public View pass(Catalog catalog, ProductSubscription subscription, Instant time) {
     return pass(catalog, subscription, Own.UNKNOWN, /* isOnce= */ false, time);
   }
 
   /**
-   * Returns the view to show now. The same catalog may give another view when the first {@link
-   * RetainedInstance#until} has passed.
-   *
-   * @param isOnce whether nobody may look again when that time has passed: then nothing is retained
-   *     for a restart of Serf
+   * Runs one pass and returns the view including retained instances. The same catalog may yield a different view once the earliest {@link RetainedInstance#until} has passed.
+   * @param isOnce whether this is a one-shot run, so that there may be no later pass to end a retention; if true, nothing is retained for a restart of Serf
    */
   public View pass(
       Catalog catalog, ProductSubscription subscription, Own own, boolean isOnce, Instant time) {
@@ -149,7 +107,9 @@ public final class MassLossGuard {
     return pass.withRetained();
   }
 
-  /** Returns what the next pass needs to know. */
+  /**
+   * Returns the state that the next pass needs.
+   */
   public GuardState state() {
     return state;
   }
@@ -182,7 +142,9 @@ public final class MassLossGuard {
     return new View(products, view.down(), view.retained());
   }
 
-  /** Returns the instances of the first sorted list that the second one does not have. */
+  /**
+   * Returns the instances in {@code all} that are not in {@code without}. Both lists must be sorted.
+   */
   private static List<Instance> difference(List<Instance> all, List<Instance> without) {
     List<Instance> result = new ArrayList<>();
     int other = 0;
@@ -203,12 +165,11 @@ public final class MassLossGuard {
   }
 
   /**
-   * A service that has changed, or that has losses. Immutable.
-   *
-   * @param before its instances at the last pass
-   * @param alive those of now
-   * @param joined the new ones, without those that return
-   * @param known its losses by instance
+   * A service that has changed since the last pass or has recorded losses. Immutable.
+   * @param before the instances at the last pass
+   * @param alive the current instances
+   * @param joined the new instances, excluding lost instances that have returned
+   * @param known the recorded losses by instance
    */
   private record Service(
       String product,
@@ -219,11 +180,10 @@ public final class MassLossGuard {
       Map<Instance, Loss> known) {}
 
   /**
-   * What a pass finds out about a service that has lost instances. Immutable.
-   *
-   * @param isNetwork those out of sight may work: this node, or the whole service, is cut off
-   * @param isRestart Serf shows no instance any more, so that it may be restarting
-   * @param isReplaced there is a new instance
+   * The conclusions of a pass about a service that has lost instances. Immutable.
+   * @param isNetwork whether the local node or the whole service appears partitioned, so that the unreachable instances may still be healthy
+   * @param isRestart whether Serf shows no instance at all, so that Serf may be restarting
+   * @param isReplaced whether the service has a new instance
    */
   private record Evidence(boolean isNetwork, boolean isRestart, boolean isReplaced) {}
 
@@ -237,10 +197,14 @@ public final class MassLossGuard {
     final Instant now;
     final Wave wave;
 
-    /** Whether this node has lost sight of most nodes. */
+    /**
+     * Whether the local node has lost contact with most nodes.
+     */
     final boolean isCutOff;
 
-    /** Whether its Serf agent was restarted and knows no other node yet. */
+    /**
+     * Whether the local Serf agent knows no other node, as after a restart.
+     */
     final boolean isAlone;
 
     final List<Loss> losses = new ArrayList<>();
@@ -274,13 +238,13 @@ public final class MassLossGuard {
       this.isAlone = catalog.nodes().size() <= 1 && catalog.failed() == 0;
       for (Loss one : state.losses()) {
         Loss loss = state.wave().alive() < 0 ? one.with(registered(one.instance())) : one;
-        // A time in the future comes from a clock that was set back.
+        // A timestamp in the future means that the clock was set back.
         known
             .computeIfAbsent(loss.product() + "/" + loss.service(), service -> new HashMap<>())
             .put(loss.instance(), loss.at().isAfter(now) ? loss.with(loss.cause(), now) : loss);
       }
       for (Join join : state.joins()) {
-        // Only those that are still there, so that machines which come and go take no memory.
+        // Keep only joins whose instance still exists, so that short-lived machines use no memory.
         if (!join.at().isAfter(now)
             && !now.isAfter(join.at().plus(settings.window()))
             && state.alive().has(join.product(), join.service(), join.instance())) {
@@ -290,8 +254,7 @@ public final class MassLossGuard {
     }
 
     /**
-     * Returns the wave of the last pass. An older version did not count the nodes: then those that
-     * ran services count, and what it retained has evidence for the rest of its time.
+     * Returns the wave of the last pass. State written by an older release has no node counts. In that case the nodes that ran services are counted, and the instances that were retained stay retained for the rest of their time.
      */
     private Wave lastWave() {
       Wave last = state.wave();
@@ -315,7 +278,9 @@ public final class MassLossGuard {
           /* forgotten= */ 0);
     }
 
-    /** Returns an instance with the weight and check in its tags, which the first format lacks. */
+    /**
+     * Returns the instance with the weight and check from its node's tags, which the oldest state file format lacks.
+     */
     private Instance registered(Instance instance) {
       return catalog
           .node(instance.node())
@@ -325,7 +290,9 @@ public final class MassLossGuard {
           .orElse(instance);
     }
 
-    /** Finds out whether a service needs a {@link #check}. */
+    /**
+     * Queues a service for {@link #check} if it has changed or has recorded losses.
+     */
     void compare(String product, String service) {
       List<Instance> before = state.alive().withDown(product, service);
       List<Instance> alive = current.withDown(product, service);
@@ -386,7 +353,9 @@ public final class MassLossGuard {
               shown -> ServiceMetadata.isActiveStandby(shown.source().metadata().labels().meta()));
     }
 
-    /** Returns the new instances, without those that only follow another one of their node. */
+    /**
+     * Returns the new instances, excluding those that merely replace another instance on the same node.
+     */
     private static List<Instance> withoutMoved(Service one) {
       if (one.joined().isEmpty()) {
         return List.of();
@@ -430,7 +399,7 @@ public final class MassLossGuard {
         joined.retainAll(new HashSet<>(one.before()));
         List<Instance> down = state.alive().down(one.product(), one.service());
         for (Instance instance : gone) {
-          // Those that joined just now are its replacements, and do not add to the service.
+          // Instances that joined recently are replacements and do not increase the size of the service.
           int size = one.before().size() - (joined.contains(instance) ? 0 : joined.size());
           int count = Math.max(most, size);
           boolean isDown = Collections.binarySearch(down, instance) >= 0;
@@ -442,31 +411,28 @@ public final class MassLossGuard {
               .ifPresent(lost::add);
         }
       }
-      // Not Comparator.comparing: its serializable lambda slows down the start by 60 ms.
+      // Comparator.comparing is avoided because its serializable lambda adds 60 ms to startup.
       lost.sort((a, b) -> a.instance().compareTo(b.instance()));
       return lost;
     }
 
     /**
-     * Returns whether an instance is gone because its node failed alone. If the node returns
-     * without its tags, the machine has probably booted, and says itself when the service works
-     * again.
+     * Returns whether an instance was lost through an isolated node failure. If the node returns without its tags, the machine has probably rebooted and will announce the service when it is healthy again.
      */
     private static boolean isCrash(Loss loss) {
       return loss.cause() == Cause.FAILED && !loss.retained();
     }
 
     /**
-     * Returns why an instance is missing now; empty if it has ended or was replaced.
-     *
-     * @param last why it was missing at the last pass; null if it was there
+     * Returns why an instance is missing; empty if it was stopped or replaced.
+     * @param last why the instance was missing at the last pass; null if it was present
      */
     private Optional<Cause> cause(Instance instance, @Nullable Cause last) {
       Node node = catalog.node(instance.node()).orElse(null);
       if (instance.port() > 0 && used.contains(place(instance))) {
         return Optional.empty();
       } else if (node == null) {
-        // A running agent forgets a node a day after it failed.
+        // A running Serf agent forgets a node one day after the node failed.
         return last == Cause.FAILED && !isAlone ? Optional.empty() : Optional.of(Cause.FORGOTTEN);
       } else if (node.status() == MemberStatus.FAILED) {
         return describes(node, instance) ? Optional.of(Cause.FAILED) : Optional.empty();
@@ -501,12 +467,14 @@ public final class MassLossGuard {
       return false;
     }
 
-    /** Retains a loss if there is evidence for it. */
+    /**
+     * Returns the loss marked as retained if the evidence justifies it, otherwise unchanged.
+     */
     private Loss retain(Loss loss, Evidence evidence) {
       boolean isEvident =
           switch (loss.cause()) {
             case FAILED -> evidence.isNetwork() && isRecent(loss);
-            // Serf does not forget a node that was alive just now, unless it restarts.
+            // Serf only forgets a node that was just alive if the Serf agent restarts.
             case FORGOTTEN ->
                 evidence.isNetwork()
                     || (!isOnce
@@ -516,7 +484,9 @@ public final class MassLossGuard {
       return isEvident && !loss.down() ? loss.asRetained() : loss;
     }
 
-    /** Returns whether enough instances are out of sight; those of a service without others. */
+    /**
+     * Returns whether enough instances are unreachable to count as a mass loss. Called for a service that has no instance left.
+     */
     private boolean isMassLoss(List<Loss> lost) {
       long count =
           lost.stream()
@@ -530,7 +500,9 @@ public final class MassLossGuard {
       return isInWave || !now.isAfter(loss.at().plus(settings.window()));
     }
 
-    /** Returns when a loss is forgotten. */
+    /**
+     * Returns when the record of a loss expires.
+     */
     private Instant endOf(Loss loss, Evidence evidence) {
       Instant end = loss.at().plus(settings.hold());
       Instant soon =
@@ -542,14 +514,16 @@ public final class MassLossGuard {
               } else if (evidence.isNetwork()) {
                 yield end;
               }
-              // Others are returning: it has some time to follow.
+              // Other nodes are returning, so this instance gets one window to follow.
               yield evidence.isReplaced() ? now : wave.last().plus(settings.window());
             }
           };
       return soon.isBefore(end) ? soon : end;
     }
 
-    /** Removes the oldest loss for each instance beyond the number before the loss. */
+    /**
+     * Removes one loss, oldest first, for each instance in excess of the service's size before the loss.
+     */
     private void removeReplaced(List<Loss> lost, int alive) {
       int before = lost.stream().mapToInt(Loss::before).max().orElse(0);
       int replaced = Math.min(lost.size() + alive - before, lost.size());

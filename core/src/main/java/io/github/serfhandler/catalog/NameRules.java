@@ -15,10 +15,14 @@ import java.util.Locale;
  * name and in a tag.
  */
 public final class NameRules {
-  /** The longest legal name, in characters. */
+  /**
+   * Maximum length of a legal name, in characters.
+   */
   public static final int MAX_LENGTH = 63;
 
-  /** The rule in words, for messages. */
+  /**
+   * A description of the rule for error messages.
+   */
   public static final String RULE =
       "not a legal name: 1 to 63 of A-Z a-z 0-9 . _ -, first a letter or digit, no two dots in a"
           + " row";
@@ -29,9 +33,7 @@ public final class NameRules {
   private NameRules() {}
 
   /**
-   * Returns the legal name that stands for any name: itself if it is legal, otherwise its letters
-   * and digits with a hash, as {@code my-app-cccdfa68ad} for {@code My App}. Upper case does not
-   * matter then.
+   * Maps any name to a legal name. A legal name is returned unchanged. Otherwise the result is the name's letters and digits followed by a hash, ignoring case: {@code My App} becomes {@code my-app-cccdfa68ad}.
    */
   public static String legalFor(String name) {
     if (isLegal(name)) {
@@ -53,7 +55,7 @@ public final class NameRules {
   }
 
   /**
-   * Returns {@code PRODUCT/SERVICE} with the legal name of a service that has registered another.
+   * Returns {@code PRODUCT/SERVICE} with the service part mapped by {@link #legalFor}.
    */
   public static String withLegalService(String typed) {
     int slash = typed.indexOf('/');
@@ -81,10 +83,9 @@ public final class NameRules {
   }
 
   /**
-   * Returns a legal name unchanged.
-   *
-   * @param what the kind of name, for the message: {@code product}
-   * @throws IllegalArgumentException for an illegal name; the message is one line with the name
+   * Returns the name unchanged if it is legal.
+   * @param what the kind of name for the error message, such as {@code product}
+   * @throws IllegalArgumentException if the name is illegal; the message is one line and includes the name
    */
   public static String requireLegal(String what, String name) {
     if (!isLegal(name)) {
@@ -94,8 +95,7 @@ public final class NameRules {
   }
 
   /**
-   * Returns the parts of a list that people type: {@code :} or {@code ,} between them, blanks
-   * around a part, empty parts and repeated ones ignored.
+   * Splits a user-supplied list at {@code :} and {@code ,}. Parts are trimmed, and empty and duplicate parts are dropped.
    */
   public static List<String> parts(String list) {
     if (list.indexOf(',') < 0 && list.indexOf(':') < 0) {
@@ -112,7 +112,9 @@ public final class NameRules {
     return parts;
   }
 
-  /** Returns the names in a list like {@link #parts}; blanks separate them too. */
+  /**
+   * Splits a list like {@link #parts}, but also at spaces and tabs.
+   */
   public static List<String> names(String list) {
     return parts(list.replace(' ', ':').replace('\t', ':'));
   }

@@ -12,16 +12,13 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of the cluster with what its tags describe. Immutable. Two nodes are equal if their
- * names, states, addresses, tags and services are.
- *
- * @param member the member
- * @param roles the roles of its tag, in the tag's order; any characters
- * @param products the legal names of its tag {@code products}, in the tag's order
- * @param services the services that it runs
- * @param problems the errors in its tags, at most {@value TagReader#MAX_PROBLEMS}
- * @param isRecorded whether its services come from its record. The tag {@link #RECORD} does not say
- *     so: the record may be on its way, or an older version runs there again
+ * A cluster member together with the roles, products and services that its tags describe. Immutable. Two nodes are equal if their names, states, addresses, tags and services are equal.
+ * @param member the Serf member
+ * @param roles the roles in the {@code role} tag, in tag order; may contain any characters
+ * @param products the legal names in the {@code products} tag, in tag order
+ * @param services the services that the node runs
+ * @param problems the errors in the node's tags, at most {@value TagReader#MAX_PROBLEMS}
+ * @param isRecorded whether the services come from the node's service record. The tag {@link #RECORD} does not imply this: the record may not have arrived yet, or the node may have been downgraded to an older release
  */
 public record Node(
     Member member,
@@ -34,10 +31,14 @@ public record Node(
   /** Maximum encoded size of all tags of a node in bytes (MetaMaxSize in memberlist's net.go). */
   public static final int MAX_TAG_BYTES = 512;
 
-  /** The tag with the hash of the node's record. */
+  /**
+   * The tag that holds the hash of the node's service record.
+   */
   public static final String RECORD = "record";
 
-  /** The end of the tag {@code svc} after somebody has removed a service from it. */
+  /**
+   * The suffix of the {@code svc} tag which marks that a service was removed from it on purpose.
+   */
   public static final String ENDED = ",";
 
   public Node {
@@ -47,12 +48,16 @@ public record Node(
     problems = List.copyOf(problems);
   }
 
-  /** Its name; any characters. */
+  /**
+   * Returns the node's name, which may contain any characters.
+   */
   public String name() {
     return member.name();
   }
 
-  /** Its address; null if the agent gave none. */
+  /**
+   * Returns the node's address; null if the Serf agent reported none.
+   */
   public @Nullable InetAddress addr() {
     return member.addr();
   }
@@ -61,17 +66,23 @@ public record Node(
     return member.status();
   }
 
-  /** All its tags. */
+  /**
+   * Returns all Serf tags of the node.
+   */
   public Map<String, String> tags() {
     return member.tags();
   }
 
-  /** Returns whether a service that its tags do not have has ended: Serf has not forgotten it. */
+  /**
+   * Returns whether a service that is missing from the tags was removed on purpose, rather than lost by Serf.
+   */
   boolean hasRemoved() {
     return tags().containsKey(RECORD) || tags().getOrDefault("svc", "").endsWith(ENDED);
   }
 
-  /** Returns its services that are out of service. */
+  /**
+   * Returns the node's services that are down.
+   */
   public List<ServiceRegistration> down() {
     return services.stream().filter(ServiceRegistration::down).toList();
   }
@@ -88,17 +99,23 @@ public record Node(
         && !tags().getOrDefault("svc", "").contains(":" + service.port() + "/udp");
   }
 
-  /** Returns the same node with other services. */
+  /**
+   * Returns a copy with the given services.
+   */
   public Node with(List<ServiceRegistration> others) {
     return new Node(member, roles, products, others, problems, isRecorded);
   }
 
-  /** Returns the same node with the services of its record. */
+  /**
+   * Returns a copy with the services from the node's service record.
+   */
   public Node withRecorded(List<ServiceRegistration> all) {
     return new Node(member, roles, products, all, problems, /* isRecorded= */ true);
   }
 
-  /** Returns the node after a change of each service; this one if all stay the same object. */
+  /**
+   * Returns a copy with {@code change} applied to each service, or this node if {@code change} returns every argument unchanged.
+   */
   @SuppressWarnings("ReferenceEquality")
   public Node with(UnaryOperator<ServiceRegistration> change) {
     List<ServiceRegistration> changed = null;
@@ -113,14 +130,15 @@ public record Node(
   }
 
   /**
-   * Returns the same node with the services that other tags would describe. These may be longer
-   * than Serf allows.
+   * Returns a copy with the services that the given tags describe. The tags may exceed Serf's size limit.
    */
   public Node withServicesOf(Map<String, String> other) {
     return with(TagReader.read(member, other).services());
   }
 
-  /** Returns where one of its services can be reached. */
+  /**
+   * Returns the instance for one of this node's services.
+   */
   public Instance instance(ServiceRegistration service) {
     InetAddress addr = service.addr() == null ? addr() : service.addr();
     return new Instance(name(), Objects.requireNonNull(addr), service.port(), service);
@@ -143,7 +161,9 @@ public record Node(
     return length + (length < 32 ? 1 : 3);
   }
 
-  /** Returns whether a member is in the same state and has the same tags. */
+  /**
+   * Returns whether a member has the same name, address, port, status and tags as this node.
+   */
   boolean matches(Member other) {
     return member.status() == other.status()
         && member.port() == other.port()

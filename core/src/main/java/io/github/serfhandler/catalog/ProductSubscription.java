@@ -7,22 +7,25 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The products that a node sees. Immutable. It sees all services of a subscribed product, and only
- * the service {@code public} of an observed one.
- *
- * @param products the subscribed products; the first one is the default product
- * @param observed the products that are only observed
- * @param open whether the node may be subscribed to others, too: to all, also those that no node
- *     has now, or its tag is unreadable
+ * The products whose services are visible to a node. Immutable. A node sees all services of a subscribed product, but only the service {@code public} of an observed product.
+ * @param products the subscribed products; the first is the default product
+ * @param observed the products that are observed but not subscribed
+ * @param open whether the node may also be subscribed to unlisted products, either because it subscribes to all products (including those that no node currently has) or because its tag is unreadable
  */
 public record ProductSubscription(Set<String> products, Set<String> observed, boolean open) {
-  /** The service that observers see. */
+  /**
+   * The name of the only service of an observed product that is visible.
+   */
   public static final String PUBLIC = "public";
 
-  /** In a list of products: every product of the cluster. */
+  /**
+   * The wildcard that stands for every product of the cluster in a list of products.
+   */
   public static final String ALL = "*";
 
-  /** Sees nothing. */
+  /**
+   * The subscription to no products.
+   */
   public static final ProductSubscription NONE = of(List.of(), List.of());
 
   /**
@@ -52,7 +55,9 @@ public record ProductSubscription(Set<String> products, Set<String> observed, bo
     return products.hashCode();
   }
 
-  /** Returns a subscription to these products alone; as the constructor. */
+  /**
+   * Returns a subscription to exactly these products. The names are validated as in the constructor.
+   */
   public static ProductSubscription of(Collection<String> products, Collection<String> observed) {
     return new ProductSubscription(
         new LinkedHashSet<>(products), new LinkedHashSet<>(observed), false);
@@ -66,12 +71,16 @@ public record ProductSubscription(Set<String> products, Set<String> observed, bo
     return legal;
   }
 
-  /** Returns whether anything of a product is seen. */
+  /**
+   * Returns whether a product is subscribed or observed.
+   */
   public boolean sees(String product) {
     return products.contains(product) || observed.contains(product);
   }
 
-  /** Returns whether a service is seen. */
+  /**
+   * Returns whether a service is visible with this subscription.
+   */
   public boolean sees(String product, String service) {
     return products.contains(product) || (service.equals(PUBLIC) && observed.contains(product));
   }

@@ -13,16 +13,17 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Tags and metadata of a service, as Consul's clients know them. Immutable.
- *
- * @param tags in order, without repeated ones
- * @param meta values by name
+ * The Consul-style tags and key/value metadata of a service. Immutable.
+ * @param tags the tags in order, without duplicates
+ * @param meta the metadata values by key
  */
 public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta) {
   /** No tags and no metadata. */
   public static final ServiceMetadata NONE = new ServiceMetadata(List.of(), Map.of());
 
-  /** Maximum length together; each instance repeats them in the answers of the API. */
+  /**
+   * Maximum total length of tags and metadata. API responses repeat them for every instance.
+   */
   public static final int MAX_CHARACTERS = 8 * 1024;
 
   /** The metadata key that marks an active/standby service. */
@@ -41,8 +42,7 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
   }
 
   /**
-   * Reads a content. Any member can send it, so everything that is not text is ignored, and all of
-   * it if it is too long.
+   * Parses the JSON form. Any cluster member can send it, so values that are not strings are ignored. Returns {@link #NONE} if the result is too long.
    */
   public static ServiceMetadata of(JsonObject content) {
     List<String> tags = new ArrayList<>();
@@ -65,18 +65,24 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
     return found.isTooLong() ? NONE : found;
   }
 
-  /** Returns whether metadata mark a service of which only one instance is active at a time. */
+  /**
+   * Returns whether the metadata marks a service as active/standby, meaning that only one instance is active at a time.
+   */
   public static boolean isActiveStandby(Map<String, String> meta) {
     String value = meta.get(ACTIVE_STANDBY);
     return value != null && TRUE.contains(value.toLowerCase(Locale.ROOT));
   }
 
-  /** Returns whether they have more than {@link #MAX_CHARACTERS}, so that nodes ignore them. */
+  /**
+   * Returns whether the total length exceeds {@link #MAX_CHARACTERS}, in which case nodes ignore the tags and metadata.
+   */
   public boolean isTooLong() {
     return characters() > MAX_CHARACTERS;
   }
 
-  /** Returns the length of all texts together. */
+  /**
+   * Returns the total length of all tags, keys and values.
+   */
   public int characters() {
     int characters = 0;
     for (String tag : tags) {
@@ -88,7 +94,9 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
     return characters;
   }
 
-  /** Returns the content that {@link #of} reads. */
+  /**
+   * Returns the JSON form that {@link #of} reads.
+   */
   public JsonObject content() {
     JsonObject.Builder values = JsonObject.builder();
     meta.forEach(values::put);
@@ -99,7 +107,8 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
   }
 
   /** Returns whether there are neither tags nor metadata. */
-  @SuppressWarnings("ReferenceEquality") // A short cut: asked for each instance in each file.
+  // The identity comparison is a fast path: this is called for every instance in every file.
+  @SuppressWarnings("ReferenceEquality")
   public boolean isEmpty() {
     return this == NONE || (tags.isEmpty() && meta.isEmpty());
   }

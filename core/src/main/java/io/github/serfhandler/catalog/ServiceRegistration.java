@@ -9,21 +9,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service that a node runs, as its tags describe it. Immutable.
- *
+ * A service that a node runs, as described by the node's tags. Immutable.
  * @param product the product, a legal name
  * @param service the service, a legal name
- * @param port its port; 0 if it has none
- * @param weight its share of the load beside the others of its service, 0 (none) to {@value
- *     #MAX_WEIGHT}
- * @param check how load balancers find out whether it works: {@link #CHECK_TCP}, {@link #CHECK_OFF}
- *     or the path of an HTTP request, {@code /health}
- * @param addr its own address; null for the node's
- * @param down whether it is out of service: a check fails, or it is drained
- * @param starting whether it is down and excluded from fail-open: it has never been healthy, it has
- *     failed while another instance was healthy, or its service is active/standby
- * @param metadata what its application has registered beyond that
- * @param reason why it is down or warns, as its own node says; empty if it does not say so
+ * @param port the port; 0 if the service has none
+ * @param weight the load-balancing weight, from 0 (no traffic) to {@value #MAX_WEIGHT}
+ * @param check the health check for load balancers: {@link #CHECK_TCP}, {@link #CHECK_OFF} or an HTTP path such as {@code /health}
+ * @param addr the service's own address; null if it uses the node's address
+ * @param down whether the instance is unhealthy or drained
+ * @param starting whether the instance is down and excluded from fail-open: it has never been healthy, it failed while another instance was healthy, or its service is active/standby
+ * @param metadata further details that the application has registered
+ * @param reason why the instance is down or has a warning, as reported by its node; empty if the node gives no reason
  */
 public record ServiceRegistration(
     String product,
@@ -36,19 +32,29 @@ public record ServiceRegistration(
     boolean starting,
     InstanceMetadata metadata,
     String reason) {
-  /** The weight if no tag sets one. */
+  /**
+   * The weight that applies if no tag sets one.
+   */
   public static final int DEFAULT_WEIGHT = 100;
 
-  /** The largest weight: HAProxy's ({@code weight} in its configuration manual, 5.2). */
+  /**
+   * The maximum weight, which is HAProxy's limit ({@code weight} in section 5.2 of its configuration manual).
+   */
   public static final int MAX_WEIGHT = 256;
 
-  /** Connects to the port; the check if no tag sets one. */
+  /**
+   * The TCP connect check, which applies if no tag sets a check.
+   */
   public static final String CHECK_TCP = "tcp";
 
-  /** No check. */
+  /**
+   * Disables the load balancer's health check.
+   */
   public static final String CHECK_OFF = "off";
 
-  /** One in service. */
+  /**
+   * Creates a registration that is not down and has no metadata.
+   */
   public ServiceRegistration(
       String product,
       String service,
@@ -69,25 +75,30 @@ public record ServiceRegistration(
         /* reason= */ "");
   }
 
-  /** One at the node's address with the default weight and check. */
+  /**
+   * Creates a registration at the node's address with the default weight and check.
+   */
   public ServiceRegistration(String product, String service, int port) {
     this(product, service, port, DEFAULT_WEIGHT, CHECK_TCP, null);
   }
 
-  /** Returns the same with another share of the load. */
+  /**
+   * Returns a copy with the given weight.
+   */
   public ServiceRegistration withWeight(int share) {
     return new ServiceRegistration(
         product, service, port, share, check, addr, down, starting, metadata, reason);
   }
 
-  /** Returns its shares of the load while all checks pass, and while one warns. */
+  /**
+   * Returns the weights that apply while all checks pass and while a check warns.
+   */
   public Weights weights() {
     return metadata.hasWeights() ? metadata.weights() : new Weights(weight, weight);
   }
 
   /**
-   * Returns the same with what its application has registered. An existing listing and check
-   * profile are kept. A UDP service loses the default TCP check of load balancers.
+   * Returns a copy with the metadata that the application has registered. An existing listing and check profile are kept. For a UDP service, the default TCP check of load balancers is turned off.
    */
   public ServiceRegistration with(InstanceMetadata registered) {
     InstanceMetadata next =
@@ -98,17 +109,23 @@ public record ServiceRegistration(
         product, service, port, weight, nextCheck, addr, down, starting, next, reason);
   }
 
-  /** Returns whether it is a standby of an active/standby service, so that being down is normal. */
+  /**
+   * Returns whether this is a standby instance of an active/standby service, for which being down is normal.
+   */
   public boolean isStandby() {
     return down && metadata.checks().isStandby();
   }
 
-  /** Returns whether somebody has taken it out of use with Consul's maintenance mode. */
+  /**
+   * Returns whether the instance is out of rotation because of Consul's maintenance mode.
+   */
   public boolean isInMaintenance() {
     return down && metadata.listing().isInMaintenance();
   }
 
-  /** Returns the same with why it is down or warns. */
+  /**
+   * Returns a copy with the given reason for being down or having a warning.
+   */
   public ServiceRegistration withReason(String why) {
     return new ServiceRegistration(
         product, service, port, weight, check, addr, down, starting, metadata, why);
@@ -119,16 +136,16 @@ public record ServiceRegistration(
         product, service, port, weight, check, addr, true, false, metadata, reason);
   }
 
-  /** Returns the same as one that is excluded from fail-open, if it is down. */
+  /**
+   * Returns a copy that is excluded from fail-open if the instance is down.
+   */
   ServiceRegistration withStarting() {
     return new ServiceRegistration(
         product, service, port, weight, check, addr, down, down, metadata, reason);
   }
 
   /**
-   * Splits the tag {@code svc} into its entries: {@code ,}, {@code :} or blanks between them,
-   * blanks around a part and empty entries ignored. {@code ;} is no separator and stays, so that it
-   * can be reported.
+   * Splits the {@code svc} tag into entries, which are separated by {@code ,}, {@code :} or whitespace. Entries are trimmed, and empty entries are dropped. {@code ;} is not a separator and is kept so that it can be reported as an error.
    */
   public static List<String> entries(String svc) {
     List<String> entries = new ArrayList<>();
@@ -151,7 +168,9 @@ public record ServiceRegistration(
     return entries;
   }
 
-  /** Returns the end of the entry before the product whose name ends at a slash, or -1. */
+  /**
+   * Given the slash after a product name, returns the index at which the previous entry ends, or -1.
+   */
   private static int endBefore(String part, int slash) {
     int start = skipBlanks(part, slash);
     while (start > 0 && " \t\r\n:;/".indexOf(part.charAt(start - 1)) < 0) {
@@ -177,7 +196,7 @@ public record ServiceRegistration(
         && (colon < slash || Addresses.port(part.substring(colon + 1, start - 1)) == 0);
   }
 
-  // Faster than a record's own methods, which matters with ten thousand nodes.
+  // Faster than the generated record methods, which matters with ten thousand nodes.
   @Override
   public boolean equals(Object other) {
     return other instanceof ServiceRegistration that
@@ -198,7 +217,9 @@ public record ServiceRegistration(
     return (product.hashCode() * 31 + service.hashCode()) * 31 + port;
   }
 
-  /** Returns it as in the tag {@code svc}: {@code shop/web:80}, {@code shop/db:[::1]:5432}. */
+  /**
+   * Returns the entry for the {@code svc} tag, such as {@code shop/web:80} or {@code shop/db:[::1]:5432}.
+   */
   @Override
   public String toString() {
     String text = product + "/" + service;

@@ -3,7 +3,7 @@ package io.github.serfhandler.catalog;
 import java.util.List;
 
 /**
- * Tells apart the service IDs of an instance that has several, for the HTTP API and DNS. Stateless.
+ * Determines, for the HTTP API and DNS, which service IDs are in rotation when several IDs share one instance. Stateless.
  */
 public final class SharedInstance {
   private SharedInstance() {}

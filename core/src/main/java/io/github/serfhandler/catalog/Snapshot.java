@@ -10,14 +10,13 @@ import java.util.SortedMap;
 import java.util.stream.Stream;
 
 /**
- * Everything that a file may show. Immutable. Equal snapshots give equal files.
- *
+ * All the data from which generated files are rendered. Immutable. Equal snapshots produce equal files.
  * @param self the local node's name; empty if unknown
  * @param catalog all nodes and their services
- * @param view the services that this node sees
- * @param distances the round-trip times to other nodes in milliseconds, as far as they are known
- * @param lost nodes that the Serf agent has forgotten and the view still shows, as they were
- * @param subscription the products that this node wants to see
+ * @param view the services that are visible to this node
+ * @param distances the known round-trip times to other nodes, in milliseconds
+ * @param lost the last known state of nodes that the Serf agent has forgotten but the view still contains
+ * @param subscription the products that this node subscribes to or observes
  */
 public record Snapshot(
     String self,
@@ -32,7 +31,9 @@ public record Snapshot(
     lost = Map.copyOf(lost);
   }
 
-  /** One whose nodes are all in the catalog, and whose products are all subscribed. */
+  /**
+   * Creates a snapshot with no lost nodes that subscribes to all products of the view.
+   */
   public Snapshot(String self, Catalog catalog, View view, Map<String, Double> distances) {
     this(
         self,
@@ -43,14 +44,15 @@ public record Snapshot(
         ProductSubscription.of(view.products().keySet(), List.of()));
   }
 
-  /** Returns one with nothing but a view. */
+  /**
+   * Returns a snapshot that contains only a view.
+   */
   public static Snapshot of(View view) {
     return new Snapshot("", Catalog.EMPTY, view, Map.of());
   }
 
   /**
-   * Returns the view with all instances, also those that are out of service and those on failed
-   * nodes.
+   * Returns the view extended by the instances that are down or on failed nodes.
    */
   public View withFailed() {
     if (catalog.failed() == 0) {
@@ -72,8 +74,7 @@ public record Snapshot(
   }
 
   /**
-   * Returns the product that a client means who names none: the first subscribed one, otherwise the
-   * first one in the view.
+   * Returns the product to use when a client specifies none: the first subscribed product, or else the first product in the view.
    */
   public Optional<String> defaultProduct() {
     return Stream.concat(subscription.products().stream(), view.products().keySet().stream())
@@ -86,7 +87,9 @@ public record Snapshot(
     return distance == null ? OptionalDouble.empty() : OptionalDouble.of(distance);
   }
 
-  /** Returns all nodes, also the lost ones, in the natural order of their names. */
+  /**
+   * Returns all nodes, including lost nodes, in the natural order of their names.
+   */
   public List<Node> nodes() {
     if (lost.isEmpty()) {
       return catalog.nodes();
@@ -97,7 +100,9 @@ public record Snapshot(
     return all;
   }
 
-  /** Returns the node of that name, also a lost one. */
+  /**
+   * Returns the node with the given name, which may be a lost node.
+   */
   public Optional<Node> node(String name) {
     Optional<Node> node = catalog.node(name);
     return node.isPresent() ? node : Optional.ofNullable(lost.get(name));

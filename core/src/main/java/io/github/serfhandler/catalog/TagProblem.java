@@ -17,7 +17,9 @@ public record TagProblem(String node, String tag, String value, String reason) {
     return "node " + SafeText.quote(node) + ": " + finding();
   }
 
-  /** Returns the same without the node. */
+  /**
+   * Returns the {@link #message} without the node name.
+   */
   public String finding() {
     return "tag "
         + SafeText.quote(tag)

@@ -15,27 +15,19 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what the tags of a node describe. Used for one node, by one thread.
- *
- * <p>The long form starts at {@code products}: for each product P the services in {@code
- * P.service_type}, for each service S the port in {@code P.S.service_port}. With {@code products=*}
- * it is read for every product that has a tag {@code P.service_type}. The compact form is {@code
- * svc} with entries {@code P/S:PORT}, {@code P/S:ADDR:PORT} or {@code P/S}, which need no {@code
- * products}. Both are merged; the long form may leave out what the compact form has. {@code
- * P.S.weight}, {@code P.S.check} and {@code P.S.addr} belong to both.
- *
- * <p>{@code down} lists the services that are out of service, as in {@code svc}; {@code P/S} stands
- * for all ports. {@code starting} lists those of them that are excluded from fail-open.
- *
- * <p>An error costs only the service that it describes, and becomes a {@link TagProblem}.
+ * Parses the Serf tags of a node into its products and services. Each reader is used for one node and by one thread.
+ * <p>The long form starts at the tag {@code products}. For each product P, {@code P.service_type} lists the services, and for each service S, {@code P.S.service_port} gives the port. With {@code products=*}, every product that has a {@code P.service_type} tag is read. The compact form is the tag {@code svc} with entries {@code P/S:PORT}, {@code P/S:ADDR:PORT} or {@code P/S}, and does not need {@code products}. Both forms are merged, and the long form may omit what the compact form provides. {@code P.S.weight}, {@code P.S.check} and {@code P.S.addr} apply to both forms.
+ * <p>The tag {@code down} lists the services that are down, in the syntax of {@code svc}; {@code P/S} matches all ports. The tag {@code starting} lists those among them that are excluded from fail-open.
+ * <p>An error affects only the service concerned and is reported as a {@link TagProblem}.
  */
 final class TagReader {
-  /** The maximum number of problems of one node; the last one says that there are more. */
+  /**
+   * Maximum number of problems reported for one node. The last one states that there are more.
+   */
   static final int MAX_PROBLEMS = 32;
 
   /**
-   * The longest list that is read, in characters. Serf limits all tags of a node to 512 bytes
-   * ({@code MetaMaxSize} in memberlist's {@code net.go}).
+   * Maximum length of a list-valued tag, in characters. Serf limits all tags of a node to 512 bytes ({@code MetaMaxSize} in memberlist's {@code net.go}).
    */
   static final int MAX_LIST = 1_024;
 
@@ -57,19 +49,25 @@ final class TagReader {
   private final Member member;
   private final Map<String, String> tags;
 
-  /** Whether the tags are not limited to Serf's length. */
+  /**
+   * Whether the tags are exempt from the size limits because they did not come from Serf.
+   */
   private final boolean isLong;
 
   /** Whether a tag describes services in the long form, as {@code PRODUCT.service_type}. */
   private final boolean hasLongForm;
 
-  /** Whether a tag may set address, weight or check of a service. Few nodes have one. */
+  /**
+   * Whether any tag might set the address, weight or check of a service. Few nodes have such a tag.
+   */
   private final boolean hasDetails;
 
   private final List<ServiceRegistration> services = new ArrayList<>();
   private final List<TagProblem> problems = new ArrayList<>();
 
-  /** Whether the tag {@code products} has {@code *}. */
+  /**
+   * Whether the {@code products} tag contains {@code *}.
+   */
   private boolean isOfAll;
 
   private TagReader(Member member, Map<String, String> tags) {
@@ -89,12 +87,16 @@ final class TagReader {
     this.hasDetails = details;
   }
 
-  /** Returns the node. Never throws, whatever the tags hold. */
+  /**
+   * Parses a member's tags. Never throws, whatever the tags contain.
+   */
   static Node read(Member member) {
     return new TagReader(member, member.tags()).read();
   }
 
-  /** Returns the node as if it had other tags, which may be longer than Serf allows. */
+  /**
+   * Parses the given tags in place of the member's own. They may exceed Serf's size limit.
+   */
   static Node read(Member member, Map<String, String> tags) {
     return new TagReader(member, tags).read();
   }
@@ -145,11 +147,13 @@ final class TagReader {
     return all;
   }
 
-  /** Services that are known already, from the compact form, may be incomplete. */
+  /**
+   * Reads the long form of one product. Tags may be missing for services that the compact form has already defined.
+   */
   private void readLongForm(String product, Collection<String> products) {
     String typeTag = product + SERVICE_TYPE;
     if (!tags.containsKey(typeTag)) {
-      // A node without services of a product only uses it.
+      // A node that lists a product without services is only a consumer of that product.
       if (hasOtherPort(product, products)) {
         report(typeTag, "", "missing; set it to the product's services");
       }
@@ -170,8 +174,7 @@ final class TagReader {
   }
 
   /**
-   * Returns whether the product has the port of a service that is not known from the compact form.
-   * Those of {@code shop.eu} do not belong to shop.
+   * Returns whether the product has a port tag for a service that the compact form does not define. Tags of the product {@code shop.eu} do not belong to {@code shop}.
    */
   private boolean hasOtherPort(String product, Collection<String> products) {
     String prefix = product + ".";
@@ -186,7 +189,9 @@ final class TagReader {
     return false;
   }
 
-  /** Returns whether the service is known that a tag for its port belongs to. */
+  /**
+   * Returns whether the service to which a port tag refers has already been read.
+   */
   private boolean runs(String portTag) {
     for (ServiceRegistration one : services) {
       if (portTag.equals(one.product() + "." + one.service() + ".service_port")) {
@@ -211,7 +216,9 @@ final class TagReader {
     }
   }
 
-  /** Changes the services that an entry names; returns whether there are any. */
+  /**
+   * Applies {@code next} to the services that match an entry, and returns whether any matched.
+   */
   private boolean change(ServiceRegistration named, UnaryOperator<ServiceRegistration> next) {
     boolean found = false;
     for (int i = 0; i < services.size(); i++) {
@@ -229,8 +236,7 @@ final class TagReader {
   }
 
   /**
-   * Returns what an entry of {@code svc} or {@code down} names; null if it is wrong, which is
-   * reported. The protocol in {@code :PORT/tcp} is ignored.
+   * Parses an entry of {@code svc} or {@code down}. An invalid entry is reported, and null is returned. The protocol in {@code :PORT/tcp} is ignored.
    */
   private @Nullable ServiceRegistration entry(String tag, String entry) {
     int slash = entry.indexOf('/');
@@ -276,7 +282,9 @@ final class TagReader {
         reachable(tag, entry, addr));
   }
 
-  /** Returns the own address of a service; null for that of the node. */
+  /**
+   * Returns the service's own address, or null to use the node's address. A loopback address on a node with a non-loopback address is reported and ignored.
+   */
   private @Nullable InetAddress reachable(String tag, String text, @Nullable InetAddress addr) {
     InetAddress node = member.addr();
     if (addr == null || !addr.isLoopbackAddress() || node == null || node.isLoopbackAddress()) {
@@ -286,7 +294,9 @@ final class TagReader {
     return null;
   }
 
-  /** Returns the address, IPv6 in brackets; null if no client could connect to it. */
+  /**
+   * Parses an address, with IPv6 in brackets. Returns null if no client could connect to it.
+   */
   private static @Nullable InetAddress address(String untrimmed) {
     String text = untrimmed.strip();
     boolean bracketed = text.startsWith("[") && text.endsWith("]");
@@ -311,7 +321,7 @@ final class TagReader {
     String text = tags.get(prefix + "addr");
     InetAddress addr = ownAddr;
     if (addr == null && text != null) {
-      // IPv6 also without brackets: no port follows.
+      // IPv6 needs no brackets here because no port follows.
       boolean plain = text.indexOf(':') < 0 || text.indexOf('[') >= 0;
       addr = address(plain ? text : "[" + text.strip() + "]");
       if (addr == null) {
@@ -354,7 +364,9 @@ final class TagReader {
     return ServiceRegistration.CHECK_TCP;
   }
 
-  /** Returns the legal names of a list, and reports the others. */
+  /**
+   * Returns the legal names in a list-valued tag, and reports the illegal ones.
+   */
   private List<String> names(String tag) {
     List<String> names = new ArrayList<>();
     for (String name : NameRules.names(list(tag))) {
@@ -369,7 +381,9 @@ final class TagReader {
     return names;
   }
 
-  /** Returns the value of a tag with a list; empty if it is missing or too long. */
+  /**
+   * Returns the value of a list-valued tag; empty if the tag is missing or too long.
+   */
   private String list(String tag) {
     String value = tags.getOrDefault(tag, "");
     if (value.length() <= MAX_LIST || isLong) {
@@ -395,7 +409,9 @@ final class TagReader {
     }
   }
 
-  /** A class of its own, since {@code event} starts faster without regular expressions. */
+  /**
+   * Holds the pattern so that it is compiled lazily. The {@code event} command starts faster without regular expressions.
+   */
   private static final class Check {
     static final Pattern PATTERN = Pattern.compile("tcp|off|/[!-~&&[^\"'\\\\#%$;{}`<>|^]]{0,127}");
   }

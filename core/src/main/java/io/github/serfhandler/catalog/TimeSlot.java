@@ -11,21 +11,16 @@ import java.util.Set;
 import java.util.zip.CRC32;
 
 /**
- * When a node runs a command that all nodes run after the same change, so that not all instances of
- * an application restart at once.
- *
- * <p>With {@code spread: 2m}, four nodes begin 0, 30, 60 and 90 s after the change. Every node
- * finds its place alone, from the names of the members: they are ordered by a checksum, because
- * names in their natural order would bring the nodes of one service one after the other.
+ * Staggers a command that all nodes run after the same change, so that the instances of an application do not all restart at once.
+ * <p>With {@code spread: 2m}, four nodes start 0, 30, 60 and 90 s after the change. Each node computes its slot independently from the member names. The names are ordered by checksum, because natural order would give the nodes of one service consecutive slots.
  */
 public final class TimeSlot {
   private TimeSlot() {}
 
   /**
-   * Returns how long this node waits.
-   *
-   * @param spread the time in which all nodes begin
-   * @param products the products whose nodes take part; empty for those of this node
+   * Returns how long the local node waits before it runs the command.
+   * @param spread the period over which the start times of all nodes are spread
+   * @param products the products whose nodes take part; empty for the local node's products
    */
   public static Duration of(Duration spread, Snapshot snapshot, Set<String> products) {
     if (spread.isZero()) {

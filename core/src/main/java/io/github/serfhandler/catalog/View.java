@@ -8,25 +8,23 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
- * The services that one node sees. Immutable.
- *
- * @param products the instances by product and service, in order. Each subscribed product is there,
- *     also without a service; each service has an instance
- * @param down the instances that are left out of {@code products} because they are out of service,
- *     in the same form; only products and services that have one
- * @param retained the instances in {@code products} that only the mass-loss guard keeps there
+ * The services that are visible to one node. Immutable.
+ * @param products the sorted instances by product and service. Every subscribed product is present, even without services; every service has at least one instance
+ * @param down the instances that are omitted from {@code products} because they are out of rotation, in the same structure; contains only products and services that have such an instance
+ * @param retained the instances that are in {@code products} only because the mass-loss guard retains them
  */
 public record View(
     SortedMap<String, SortedMap<String, List<Instance>>> products,
     SortedMap<String, SortedMap<String, List<Instance>>> down,
     List<RetainedInstance> retained) {
-  /** Shows nothing. */
+  /**
+   * A view with no products.
+   */
   public static final View EMPTY = new View(new TreeMap<>(), List.of());
 
   /**
-   * Copies the maps; sorts the instances, and drops repeated ones and services without any.
-   *
-   * @throws IllegalArgumentException for an illegal name of a product or a service
+   * Copies the maps, sorts the instances, and drops duplicate instances and empty services.
+   * @throws IllegalArgumentException if a product or service name is illegal
    */
   public View {
     products = copyOf(products);
@@ -34,7 +32,9 @@ public record View(
     retained = List.copyOf(retained);
   }
 
-  /** One without instances that are out of service. */
+  /**
+   * Creates a view in which no instance is out of rotation.
+   */
   public View(
       SortedMap<String, SortedMap<String, List<Instance>>> products,
       List<RetainedInstance> retained) {
@@ -90,19 +90,25 @@ public record View(
     return services(product).getOrDefault(service, List.of());
   }
 
-  /** Returns the left-out instances of a service; empty if there are none. */
+  /**
+   * Returns the instances of a service that are out of rotation; empty if there are none.
+   */
   public List<Instance> down(String product, String service) {
     return down.getOrDefault(product, Collections.emptySortedMap())
         .getOrDefault(service, List.of());
   }
 
-  /** Returns whether a service has an instance, also a left-out one. */
+  /**
+   * Returns whether a service has the given instance, in or out of rotation.
+   */
   boolean has(String product, String service, Instance instance) {
     return Collections.binarySearch(instances(product, service), instance) >= 0
         || Collections.binarySearch(down(product, service), instance) >= 0;
   }
 
-  /** Returns the instances of a service, in order, also the left-out ones. */
+  /**
+   * Returns the sorted instances of a service, including those out of rotation.
+   */
   List<Instance> withDown(String product, String service) {
     List<Instance> shown = instances(product, service);
     List<Instance> leftOut = down(product, service);
@@ -115,7 +121,9 @@ public record View(
     return all;
   }
 
-  /** Returns the same with the left-out instances among the others. */
+  /**
+   * Returns a view in which the instances that are out of rotation are merged into {@code products}.
+   */
   public View withDown() {
     if (down.isEmpty()) {
       return this;
@@ -132,7 +140,9 @@ public record View(
     return new View(all, retained);
   }
 
-  /** Returns the same with other registrations of its instances. */
+  /**
+   * Returns a copy in which {@code by} has been applied to every instance in {@code products}.
+   */
   public View with(UnaryOperator<Instance> by) {
     SortedMap<String, SortedMap<String, List<Instance>>> changed = mutableCopy(products);
     changed

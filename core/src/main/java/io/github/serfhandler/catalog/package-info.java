@@ -1,6 +1,5 @@
 /**
- * Turns members and their tags into products, services and instances, and keeps the last known
- * instances when most fail at once. No I/O.
+ * Derives products, services and instances from Serf members and their tags, and retains the last known instances when most nodes fail at once. Performs no I/O.
  */
 @NullMarked
 package io.github.serfhandler.catalog;

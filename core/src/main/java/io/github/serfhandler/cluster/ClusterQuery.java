@@ -18,27 +18,20 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
 /**
- * Asks the nodes of the cluster. Everybody who wants to know something of other nodes asks here.
- * Thread-safe.
- *
- * <p><b>No answer is no answer.</b> Gossip can lose a question, and a busy machine is slow. So a
- * question lasts as long as the Serf agent itself waits: 3.2 s for up to 9 members, 6.4 s for up to
- * 99, more with the profile {@code wan}. After a part of it, those are asked again who are silent.
- * It ends at once when all expected nodes have answered. Nobody waits for nodes that are known to
- * have only Serf, see {@link #notWaitingFor}.
- *
- * <p>The result names each expected node once: it has answered, it cannot answer yet because it has
- * to finish something, or it is silent. What is dangerous is decided on answers alone:
- *
+ * Sends a Serf query to cluster nodes and collects their responses. All requests for information from other nodes go through this class. Thread-safe.
+ * <p><b>A missing response proves nothing.</b> Gossip can lose a query, and a busy machine is slow. A query therefore lasts for the Serf agent's own timeout: 3.2 s for up to 9 members, 6.4 s for up to 99, and longer with the {@code wan} profile. Partway through, the query is repeated for the nodes that have not responded. It ends as soon as all expected nodes have responded. It does not wait for nodes that are known to run only Serf; see {@link #notWaitingFor}.
+ * <p>The result puts each expected node in exactly one group: responded, busy (it must finish something first) or silent. Base risky decisions only on actual responses:
  * <pre>{@code
  * Answers answers = new ClusterQuery(client, members).all(QueryRequest.builder("load"), expected);
  * if (answers.busy().isEmpty() && answers.silent().isEmpty()) {
- *   // Nobody else can say anything.
+ *   // Every expected node has responded.
  * }
  * }</pre>
  */
 public final class ClusterQuery {
-  /** What Serf allows for an answer by default, with the name of the node. */
+  /**
+   * Serf's default size limit for a query response, including the node name.
+   */
   private static final int MAX_ANSWER_BYTES = 1024;
 
   private final SerfClient client;
@@ -47,11 +40,10 @@ public final class ClusterQuery {
   private final BiConsumer<String, Payload> listener;
 
   /**
-   * The result of a question. Immutable.
-   *
-   * @param answers by the name of the node, also of nodes that were not expected
-   * @param busy the expected nodes that cannot answer yet, and why
-   * @param silent the expected nodes that have not said anything
+   * The result of a query. Immutable.
+   * @param answers the responses by node name, including those of nodes that were not expected
+   * @param busy the expected nodes that cannot respond yet, with the reason
+   * @param silent the expected nodes that sent nothing
    */
   public record Answers(
       SortedMap<String, Payload> answers,
@@ -72,15 +64,16 @@ public final class ClusterQuery {
   }
 
   /**
-   * Creates it for some members.
-   *
-   * @param members the names whose answers count: any member can send answers in any name
+   * Creates a query helper for the given members.
+   * @param members the node names whose responses are accepted; any member can send a response under any name
    */
   public ClusterQuery(SerfClient client, Collection<String> members) {
     this(client, members, (node, answer) -> {});
   }
 
-  /** The same with somebody who gets each answer when it arrives. */
+  /**
+   * Creates a query helper that also passes each response to {@code listener} as it arrives.
+   */
   public ClusterQuery(
       SerfClient client, Collection<String> members, BiConsumer<String, Payload> listener) {
     this(client, members, listener, Set.of());
@@ -98,9 +91,7 @@ public final class ClusterQuery {
   }
 
   /**
-   * Returns one that does not wait for some nodes. They are asked with the others, and an answer
-   * that comes in time counts: serf-handler may just have been installed there.
-   *
+   * Returns a copy that does not wait for the given nodes. They are still queried with the others, and a response that arrives in time is accepted, because serf-handler may just have been installed there.
    * @param nodes see {@link SerfOnlyNodes}
    */
   public ClusterQuery notWaitingFor(Set<String> nodes) {
@@ -108,19 +99,20 @@ public final class ClusterQuery {
   }
 
   /**
-   * Asks all nodes, and waits for some.
-   *
-   * @param question a name and a payload; a timeout only if somebody wants another than Serf's
-   * @param expected the nodes to wait for; the others can answer meanwhile
-   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not answer
+   * Queries all nodes and waits for the expected ones.
+   * @param question the query name and payload; set a timeout only to override Serf's default
+   * @param expected the nodes to wait for; other nodes may respond in the meantime
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   public Answers all(QueryRequest.Builder question, Collection<String> expected) {
     return ask(question, expected, members);
   }
 
-  /** Asks only these nodes, and waits for them. */
+  /**
+   * Queries only the given nodes and waits for them.
+   */
   public Answers only(QueryRequest.Builder question, Collection<String> nodes) {
-    // Without room for the names it goes to all.
+    // If the node filter does not fit, the query goes to all nodes.
     if (QueryRequest.hasRoom(question.build().payload(), nodes)) {
       question.filterNodes(nodes);
     }
@@ -155,7 +147,7 @@ public final class ClusterQuery {
                   if (text.startsWith(ConfigMessage.BUSY)) {
                     busy.put(
                         node, text.substring(ConfigMessage.BUSY.length()).replaceFirst("^: ", ""));
-                    return false; // It is asked again.
+                    return false; // A busy node is queried again.
                   }
                   listener.accept(node, answer);
                   return true;

@@ -24,29 +24,23 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
 /**
- * The other nodes that this one has seen in its cluster, and where they were. Immutable.
- *
- * <p>A Serf agent that starts knows nobody. With another key, or without an address to join, it
- * stays alone. If all others join web1 and web2, and these two restart at the same time, they find
- * each other and nobody else; web3 to web9 see that the two have left. Each side looks healthy. The
- * known nodes show it: who was a member and is none now, while Serf runs at its address, is apart.
- *
- * <p>Serf also forgets a node a day after its failure. If only the network was cut, the two sides
- * stay apart when it works again.
- *
- * <p>Such a node counts for a week, if serf-handler has answered there and Serf runs there now:
- * otherwise it was probably removed for good. Where only serf-handler was removed, the tag {@value
- * #REMOVED_TAG} of the node says so.
- *
+ * The other nodes that this node has seen in its cluster, with their addresses. Used to detect a split cluster. Immutable.
+ * <p>A newly started Serf agent knows no other members. With a different encryption key, or without a join address, it stays alone. If all nodes join through web1 and web2, and those two restart at the same time, they find only each other, while web3 to web9 see that both have left. Each side looks healthy. This record reveals the split: a former member that is not a member now, although Serf is running at its address, has split off.
+ * <p>Serf also forgets a node one day after it fails. If the cause was a network partition, the two sides stay split after the network recovers.
+ * <p>A missing node is reported for a week, provided that serf-handler has responded there before and Serf is running there now. Otherwise it was probably decommissioned. If only serf-handler was uninstalled, the node has the tag {@value #REMOVED_TAG}.
  * @param self the name of this node
- * @param address its address; another machine with a copy of the file knows nobody
- * @param nodes by name, at most {@value #MAX_NODES}
+ * @param address the address of this node, so that another machine with a copy of the file ignores its content
+ * @param nodes the other nodes by name, at most {@value #MAX_NODES}
  */
 public record KnownNodes(String self, String address, SortedMap<String, Known> nodes) {
-  /** The name of the file that has them. */
+  /**
+   * The name of the file in which the known nodes are saved.
+   */
   public static final String FILE = "nodes.json";
 
-  /** The tag of a node without serf-handler; its value is {@value #REMOVED}. */
+  /**
+   * The tag that marks a node from which serf-handler was uninstalled. Its value is {@value #REMOVED}.
+   */
   public static final String REMOVED_TAG = "serf_handler";
 
   private static final String REMOVED = "removed";
@@ -54,7 +48,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /** No nodes. */
   public static final KnownNodes NONE = new KnownNodes("", "", new TreeMap<>());
 
-  /** How long an agent that was restarted may need to join the others. */
+  /**
+   * How long a restarted Serf agent may need to rejoin the cluster.
+   */
   public static final long JOIN_MILLIS = 5_000;
 
   /** The number of other nodes that are remembered, and whose status is queried. */
@@ -64,29 +60,35 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   private static final long MIN_REAP_MILLIS = Duration.ofHours(23).toMillis();
   private static final long MAX_MISSING_MILLIS = Duration.ofDays(7).toMillis();
 
-  /** What a connection to the Serf port of a node has shown. */
+  /**
+   * The result of a connection attempt to a node's Serf port.
+   */
   public enum Port {
-    /** Nobody has tried. */
+    /**
+     * No connection has been attempted.
+     */
     UNKNOWN,
-    /** Serf runs there. */
+    /**
+     * Serf is running at the address.
+     */
     OPEN,
-    /** It does not, or the network is cut. */
+    /**
+     * Serf is not running at the address, or the network is partitioned.
+     */
     CLOSED
   }
 
   /**
-   * One of the nodes. Immutable.
-   *
-   * @param address where its Serf agent is, {@code 10.0.0.2:7946}
-   * @param status its last state in the member list
-   * @param isListed whether it still is in that list
-   * @param since when it left the cluster or the list, in milliseconds since 1970; 0 before that
-   * @param failedAt when this node saw it fail, in milliseconds since 1970; 0 if it has not failed
-   * @param hasHandler whether serf-handler has ever answered there how it is
-   * @param hasAnswered whether anything has ever answered {@link SerfOnlyDetector} there
-   * @param silentUntil until when it counts as a node with only Serf, in milliseconds since 1970; 0
-   *     if nothing has shown that
-   * @param port whether Serf runs there; known only of nodes that failed, left or are missing
+   * What is known about one other node. Immutable.
+   * @param address the address of the node's Serf agent, such as {@code 10.0.0.2:7946}
+   * @param status the node's last status in the member list
+   * @param isListed whether the node is still in the member list
+   * @param since when the node left the cluster or vanished from the member list, in epoch milliseconds; 0 if it has not
+   * @param failedAt when the local node saw it fail, in epoch milliseconds; 0 if it has not failed
+   * @param hasHandler whether serf-handler on the node has ever responded to a status query
+   * @param hasAnswered whether the node has ever responded to {@link SerfOnlyDetector}
+   * @param silentUntil until when the node is assumed to run only Serf, in epoch milliseconds; 0 if there is no evidence for that
+   * @param port whether Serf is running on the node; only known for nodes that failed, left or are missing
    */
   public record Known(
       String address,
@@ -109,7 +111,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       return status != MemberStatus.ALIVE && status != MemberStatus.FAILED;
     }
 
-    /** Returns whether it has left, or the agent does not know it. */
+    /**
+     * Returns whether the node has left or is unknown to the Serf agent.
+     */
     private boolean isAbsent() {
       return !isListed || hasLeft();
     }
@@ -118,7 +122,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       return status == MemberStatus.FAILED;
     }
 
-    /** Returns whether Serf has dropped it by itself, which it does a day after the failure. */
+    /**
+     * Returns whether Serf has reaped the node, which it does one day after a failure.
+     */
     private boolean wasReaped() {
       return !isListed && failedAt > 0 && since - failedAt >= MIN_REAP_MILLIS;
     }
@@ -127,18 +133,22 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       return since > 0 && now - since > MAX_MISSING_MILLIS;
     }
 
-    /** Returns whether it is no member, and has had enough time to become one again. */
+    /**
+     * Returns whether the node is not a member and has had enough time to rejoin.
+     */
     private boolean isGone(long now) {
       return since > 0 && now - since >= JOIN_MILLIS;
     }
 
-    /** Returns the same node as the agent lists it now. */
+    /**
+     * Returns this entry updated from the Serf agent's current member list.
+     */
     private Known as(Node node, long now) {
       Known next = of(node, now);
       boolean stays = next.hasLeft() ? hasLeft() : next.hasFailed() && hasFailed();
       long left = !next.hasLeft() ? 0 : stays ? since : now;
       boolean runs = !isRemoved(node);
-      // A machine that comes back may have been installed anew.
+      // A machine that returns may have been reinstalled.
       boolean isSame = next.status == MemberStatus.ALIVE && next.address.equals(address);
       return new Known(
           next.address,
@@ -179,7 +189,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           address, status, isListed, since, failedAt, hasHandler, hasAnswered, silentUntil, found);
     }
 
-    /** Returns whether it is alive, and nothing has ever answered there. */
+    /**
+     * Returns whether the node is alive and has never responded to a query.
+     */
     boolean isSilent() {
       return isListed && status == MemberStatus.ALIVE && !hasHandler && !hasAnswered;
     }
@@ -220,11 +232,10 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   }
 
   /**
-   * Returns the nodes to remember after a look at the members; this object if they are the same.
-   *
+   * Returns the known nodes updated from the current member list, or this object if nothing changed.
    * @param agent the name of this node
-   * @param isOtherAgent whether its Serf agent may have been restarted since the last look
-   * @param now in milliseconds since 1970
+   * @param isOtherAgent whether the local Serf agent may have been restarted since the last update
+   * @param now the current time in epoch milliseconds
    */
   public KnownNodes next(String agent, Catalog catalog, boolean isOtherAgent, long now) {
     String here = catalog.node(agent).map(KnownNodes::addressOf).orElse("");
@@ -237,7 +248,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
             } else if (isOtherAgent || !known.isListed || known.status == MemberStatus.ALIVE) {
               next.put(name, known.missing(known.status, now));
             } else if (known.hasFailed()) {
-              next.put(name, known.missing(MemberStatus.LEFT, now)); // Or it was removed for good.
+              // The node was reaped or removed permanently.
+              next.put(name, known.missing(MemberStatus.LEFT, now));
             }
           });
     }
@@ -247,7 +259,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       }
     }
     next.remove(agent);
-    // Agents on loopback addresses are trials, unless this one is a part of them.
+    // Serf agents on loopback addresses are experiments, unless the local agent is on one too.
     next.values()
         .removeIf(
             known ->
@@ -261,21 +273,23 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           used.add(addressOf(node));
         }
       }
-      next.values().removeIf(known -> known.isAbsent() && used.contains(known.address)); // Renamed.
+      // Another member has the same address, so the node was renamed.
+      next.values().removeIf(known -> known.isAbsent() && used.contains(known.address));
     }
     KnownNodes result = new KnownNodes(agent, here, next);
     return result.equals(this) ? this : result;
   }
 
   /**
-   * The same for somebody who looks for the first time. Nobody knows how long nodes are missing, so
-   * this does not wait for them.
+   * Like {@link #next}, but for the first update of a process. It is unknown how long nodes have been missing, so they get no time to rejoin.
    */
   public KnownNodes afterAbsence(String agent, Catalog catalog, long now) {
     return next(agent, catalog, /* isOtherAgent= */ true, now - JOIN_MILLIS);
   }
 
-  /** Returns whether the tags of a node say that serf-handler was removed there. */
+  /**
+   * Returns whether a node's tags show that serf-handler was uninstalled there.
+   */
   public static boolean isRemoved(Node node) {
     return REMOVED.equals(node.tags().get(REMOVED_TAG));
   }
@@ -292,7 +306,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     return address.startsWith("127.") || address.startsWith("[::1]");
   }
 
-  /** Returns the same, knowing that serf-handler runs on these nodes. */
+  /**
+   * Returns a copy which records that serf-handler runs on the given nodes.
+   */
   public KnownNodes answering(Collection<String> names) {
     if (names.stream().allMatch(this::hasHandler)) {
       return this;
@@ -303,9 +319,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   }
 
   /**
-   * Returns the same with what {@link SerfOnlyDetector} has found.
-   *
-   * @param until how long the silence counts, in milliseconds since 1970
+   * Returns a copy with the results of a {@link SerfOnlyDetector} query.
+   * @param until until when the silent nodes are assumed to run only Serf, in epoch milliseconds
    */
   public KnownNodes asked(Collection<String> answered, Collection<String> silent, long until) {
     SortedMap<String, Known> next = new TreeMap<>(nodes);
@@ -319,32 +334,39 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     return next.equals(nodes) ? this : new KnownNodes(self, address, next);
   }
 
-  /** Returns the same with what was found at the addresses of {@link #toTry}. */
+  /**
+   * Returns a copy with the results of probing the addresses from {@link #toTry}.
+   */
   public KnownNodes with(Map<String, Port> found) {
     SortedMap<String, Known> next = new TreeMap<>(nodes);
     found.forEach((name, port) -> next.computeIfPresent(name, (same, known) -> known.with(port)));
     return next.equals(nodes) ? this : new KnownNodes(self, address, next);
   }
 
-  /** Returns whether no node is missing, so that time changes nothing. */
+  /**
+   * Returns whether no node is missing, in which case the state does not change with time.
+   */
   public boolean isComplete() {
     return nodes.values().stream().allMatch(known -> known.since == 0);
   }
 
-  /** Returns whether nodes had failed before the Serf agent restarted, which then forgot them. */
+  /**
+   * Returns whether the Serf agent has forgotten failed nodes because it was restarted.
+   */
   public boolean hasForgottenFailures() {
     return nodes.values().stream().anyMatch(known -> known.hasFailed() && !known.isListed);
   }
 
-  /** Returns whether serf-handler has ever answered on a node. */
+  /**
+   * Returns whether serf-handler has ever responded on a node.
+   */
   public boolean hasHandler(String name) {
     Known known = nodes.get(name);
     return known != null && known.hasHandler;
   }
 
   /**
-   * Returns the addresses where Serf may run although this node does not see it, by name. Only
-   * those where serf-handler has answered: any member can claim any address.
+   * Returns the addresses to probe, by node name: those where Serf may be running although the node is not an alive member. Only nodes on which serf-handler has responded are included, because any member can claim any address.
    */
   public Map<String, InetSocketAddress> toTry(long now) {
     return places(
@@ -352,7 +374,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
             known.hasHandler && (known.isGone(now) || known.hasFailed() || !known.isListed));
   }
 
-  /** Returns the addresses of some nodes where serf-handler has answered before, by name. */
+  /**
+   * Returns the addresses, by name, of those given nodes on which serf-handler has responded before.
+   */
   public Map<String, InetSocketAddress> places(Collection<String> names) {
     Set<String> wanted = Set.copyOf(names);
     return places((name, known) -> known.hasHandler && wanted.contains(name));
@@ -374,26 +398,31 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     return places;
   }
 
-  /** Returns for how long a node has been failed; zero if it has not, or if that is unknown. */
+  /**
+   * Returns how long ago a node failed; zero if it has not failed or the time is unknown.
+   */
   public Duration failedFor(String name, long now) {
     Known known = nodes.get(name);
     return Duration.ofMillis(known == null || known.failedAt == 0 ? 0 : now - known.failedAt);
   }
 
-  /** Returns whether Serf runs on a node that this one does not see. */
+  /**
+   * Returns whether a probe found Serf running on a node that is not an alive member.
+   */
   public boolean isOpen(String name) {
     Known known = nodes.get(name);
     return known != null && known.port == Port.OPEN;
   }
 
-  /** Returns the addresses of the nodes that are no members although Serf runs there, by name. */
+  /**
+   * Returns the addresses, by name, of the nodes that are not members although Serf is running there.
+   */
   public Map<String, String> apart(long now) {
     return addresses((name, known) -> known.isGone(now) && known.port == Port.OPEN);
   }
 
   /**
-   * Returns the addresses of the nodes that have disappeared without leaving, by name. On this
-   * machine, nothing keeps them from being found if they exist.
+   * Returns the addresses, by name, of the nodes that disappeared without leaving. A node on a loopback address is only included if its port is open, because no partition can hide it.
    */
   public Map<String, String> lost() {
     return addresses(
@@ -414,7 +443,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     return addresses;
   }
 
-  /** Returns when the first of some nodes was lost, in milliseconds since 1970. */
+  /**
+   * Returns when the earliest of the given nodes was lost, in epoch milliseconds.
+   */
   public long since(Collection<String> names) {
     return nodes.entrySet().stream()
         .filter(node -> names.contains(node.getKey()))
@@ -423,7 +454,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
         .orElse(0);
   }
 
-  /** Returns the text of the file. */
+  /**
+   * Returns the content of the state file.
+   */
   public JsonObject json() {
     JsonObject.Builder all = JsonObject.builder();
     nodes.forEach((name, known) -> all.put(name, known.json()));
@@ -435,9 +468,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   }
 
   /**
-   * Reads what {@link #json} has written.
-   *
-   * @throws io.github.serfhandler.json.JsonException if it is something else
+   * Parses the output of {@link #json}.
+   * @throws io.github.serfhandler.json.JsonException if the JSON has a different structure
    */
   public static KnownNodes parse(JsonValue json) {
     Map<String, Known> nodes = new HashMap<>();

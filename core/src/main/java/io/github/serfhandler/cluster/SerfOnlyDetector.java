@@ -25,29 +25,37 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits for the members without any sign of serf-handler in the background, so that no command has
- * to, see {@link SerfOnlyNodes}. Has no thread until there is such a member. Thread-safe.
- *
- * <p>It asks them what commands ask, and what the earliest versions answer. Those do not tell that
- * they have started, so it asks again: soon at first, then once a minute, and less often with more
- * than ten members. What it finds expires, since this process may end or hang.
+ * Queries, in the background, the members that show no sign of serf-handler, so that commands need not wait for them; see {@link SerfOnlyNodes}. The thread is only started once there is such a member. Thread-safe.
+ * <p>The detector sends the queries that commands send and that even the earliest releases respond to. Those releases do not announce that they have started, so the queries are repeated: frequently at first, then once a minute, and less often in clusters of more than ten members. The results expire, because this process may exit or hang.
  */
 public final class SerfOnlyDetector implements AutoCloseable {
-  /** The first pause is a second for each member, and at least so many. */
+  /**
+   * Minimum initial interval between queries. The initial interval is otherwise one second per member.
+   */
   private static final int MIN_SECONDS = 10;
 
-  /** The last pause is so many times as long. */
+  /**
+   * The ratio of the maximum interval between queries to the initial interval.
+   */
   private static final int GROWTH = 6;
 
-  /** Who keeps the nodes. */
+  /**
+   * The store of known nodes that the detector reads and updates.
+   */
   public interface Memory {
-    /** Returns the members now. */
+    /**
+     * Returns the current snapshot of the cluster.
+     */
     Snapshot snapshot();
 
-    /** Returns what is known of them. */
+    /**
+     * Returns the known nodes.
+     */
     KnownNodes known();
 
-    /** See {@link KnownNodes#asked}. */
+    /**
+     * Records the result of a query; see {@link KnownNodes#asked}.
+     */
     void asked(Set<String> answered, Set<String> silent, long until);
   }
 
@@ -61,15 +69,21 @@ public final class SerfOnlyDetector implements AutoCloseable {
   @GuardedBy("this")
   private boolean hasLooked;
 
-  /** The members without a sign at the last look. */
+  /**
+   * The members that showed no sign of serf-handler at the last check.
+   */
   @GuardedBy("this")
   private Set<String> seen = Set.of();
 
-  /** When to ask next; null for not at all. */
+  /**
+   * The {@code nanoTime} of the next query; null if none is scheduled.
+   */
   @GuardedBy("this")
   private @Nullable Long due;
 
-  /** The nanoseconds between the next question and the one after it. */
+  /**
+   * The interval between the next query and the one after it, in nanoseconds.
+   */
   @GuardedBy("this")
   private long pause;
 
@@ -87,8 +101,7 @@ public final class SerfOnlyDetector implements AutoCloseable {
   }
 
   /**
-   * Has new members asked: at once the first time, later when serf-handler has had time to start
-   * there and to say so. Does not wait.
+   * Schedules a query if there are new members without a sign of serf-handler. On the first call the query is immediate; later it is delayed so that serf-handler has time to start and announce itself there. Does not block.
    */
   public void look() {
     if (plan()) {
@@ -97,7 +110,9 @@ public final class SerfOnlyDetector implements AutoCloseable {
     }
   }
 
-  /** The same without the thread; returns whether there are new ones. */
+  /**
+   * Schedules a query like {@link #look}, but does not start the thread. Returns whether there are new members to query.
+   */
   boolean plan() {
     Snapshot snapshot = memory.snapshot();
     Set<String> names = SerfOnlyNodes.candidates(snapshot.catalog(), memory.known()).keySet();
@@ -126,7 +141,9 @@ public final class SerfOnlyDetector implements AutoCloseable {
     }
   }
 
-  /** Asks if it is time; returns the nanoseconds until then. */
+  /**
+   * Sends the query if it is due, and returns the nanoseconds until the next call.
+   */
   long step() throws InterruptedException {
     synchronized (this) {
       long now = nanoTime.getAsLong();
@@ -152,7 +169,9 @@ public final class SerfOnlyDetector implements AutoCloseable {
     return 0;
   }
 
-  /** Asks as many nodes as a question has room for: those whose silence expires first. */
+  /**
+   * Queries as many nodes as fit into one node filter, starting with those whose result expires first.
+   */
   private void ask(SerfClient client, String self, Map<String, Long> open, long pauseMillis)
       throws InterruptedException {
     DrainAckQuery use = new DrainAckQuery(self, List.of(), /* inUse= */ true);
@@ -166,7 +185,7 @@ public final class SerfOnlyDetector implements AutoCloseable {
     }
     Set<String> answered = new HashSet<>();
     Set<String> silent = new HashSet<>(names);
-    // The first version answers only the first one; one that keeps no configuration, the second.
+    // The first release responds only to the first query; a node that stores no configuration, only to the second.
     for (QueryRequest.Builder question :
         List.of(Queries.Config.STATUS.request(""), Queries.DRAIN_ACK.request(use))) {
       List<String> asked = names.stream().filter(name -> !answered.contains(name)).toList();
@@ -185,7 +204,7 @@ public final class SerfOnlyDetector implements AutoCloseable {
     }
     silent.removeAll(answered);
     int rounds = (open.size() + names.size() - 1) / names.size();
-    // So long that one question may be lost.
+    // The result stays valid long enough to survive one lost query.
     memory.asked(answered, silent, clock.millis() + (2L * rounds + 1) * pauseMillis);
   }
 

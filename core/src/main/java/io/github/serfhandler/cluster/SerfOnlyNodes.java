@@ -19,39 +19,35 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Finds the alive nodes that have only Serf, so that nobody waits for them. Stateless.
- *
- * <p>One silence does not show it, and neither does a missing tag: older versions, and nodes
- * without services, have no tag {@link Node#RECORD}. A node has only Serf if nothing has ever
- * answered there, and {@link SerfOnlyDetector} has lately seen it ignore the questions that Serf
- * delivered. Every other node may run serf-handler, and gets the whole time of a question.
- *
- * <p>A command reads that from the file of its node, see {@link KnownNodes}; without the file it
- * asks one resident agent.
+ * Finds the alive nodes that run Serf without serf-handler, so that queries need not wait for them. Stateless.
+ * <p>One missing response is not sufficient evidence, and neither is a missing tag: older releases and nodes without services have no {@link Node#RECORD} tag. A node is Serf-only if it has never responded and {@link SerfOnlyDetector} has recently seen it ignore queries that Serf acknowledged. Any other node may run serf-handler and gets the full query timeout.
+ * <p>A command reads this information from the local state file; see {@link KnownNodes}. Without that file, it queries one daemon.
  */
 public final class SerfOnlyNodes {
   /**
-   * The name of the query, which has no payload. Its answer is a JSON list of the nodes without the
-   * tag where serf-handler may run.
+   * The name of the query, which has no payload. The response is a JSON array of the nodes that lack the record tag but may run serf-handler.
    */
   public static final String QUERY = "node_handlers";
 
-  /** For up to so many members, Serf waits only 3 s: another question would save little. */
+  /**
+   * Up to this many members, Serf's query timeout is only 3 s, so an extra query would save little time.
+   */
   private static final int SMALL_CLUSTER = 9;
 
   private static final int MAX_BYTES = 880;
 
-  /** Enough for an answer, unless something is lost or slow. */
+  /**
+   * The timeout for {@link #QUERY}, which is sufficient unless a packet is lost or a node is slow.
+   */
   private static final Duration BRIEF = Duration.ofSeconds(1);
 
   private SerfOnlyNodes() {}
 
   /**
-   * Returns their names.
-   *
+   * Returns the names of the Serf-only nodes.
    * @param self the name of this node
-   * @param saved what its resident agent has saved; {@link KnownNodes#NONE} if nothing
-   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not answer
+   * @param saved the state that the local daemon has saved; {@link KnownNodes#NONE} if there is none
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   public static Set<String> find(
       SerfClient client, String self, Catalog members, KnownNodes saved) {
@@ -81,7 +77,9 @@ public final class SerfOnlyNodes {
         .toList();
   }
 
-  /** Returns whom to ask: this node answers at once, but only the tag shows that one can. */
+  /**
+   * Chooses the node to query. The local node responds fastest, but a node with the record tag is preferred because the tag shows that it can respond.
+   */
   private static String informant(String self, Catalog members) {
     List<String> tagged = new ArrayList<>();
     for (Node node : members.nodes()) {
@@ -94,7 +92,9 @@ public final class SerfOnlyNodes {
         : tagged.get(ThreadLocalRandom.current().nextInt(tagged.size()));
   }
 
-  /** Returns the answer to {@link #QUERY}; empty if it has no room. */
+  /**
+   * Returns the response to {@link #QUERY}; empty if it would exceed the size limit.
+   */
   public static byte[] answer(Catalog members, KnownNodes known, long now) {
     Set<String> names = withoutTag(members);
     names.removeAll(of(members, known, now));
@@ -103,9 +103,8 @@ public final class SerfOnlyNodes {
   }
 
   /**
-   * Returns their names, as far as a resident agent knows them.
-   *
-   * @param now in milliseconds since 1970
+   * Returns the names of the Serf-only nodes according to a daemon's known nodes.
+   * @param now the current time in epoch milliseconds
    */
   public static Set<String> of(Catalog members, KnownNodes known, long now) {
     Set<String> names = new HashSet<>();

@@ -1,4 +1,6 @@
-/** What this node knows about the other nodes, and the cluster queries with which it asks them. */
+/**
+ * Tracks the other nodes of the cluster and sends Serf queries to them.
+ */
 @NullMarked
 package io.github.serfhandler.cluster;
 

@@ -3,15 +3,13 @@ package io.github.serfhandler.config;
 import java.util.Optional;
 
 /**
- * Announces a version whose content is too long for gossip. Nodes fetch the content from the holder
- * and check its hash. Immutable.
- *
+ * Announces a version whose content is too long for gossip. Nodes fetch the content from the holder and check its hash. Immutable.
  * @param key the key
  * @param version the version; never a deletion
- * @param size length of the content in canonical form, in bytes
+ * @param size the length of the content in canonical form, in bytes
  * @param signature the signature of the {@link Update}
- * @param holder the node that has the content, 1 to 128 characters
- * @param authorship that of the {@link Update}
+ * @param holder the name of the node that has the content, 1 to 128 characters
+ * @param authorship the authorship of the {@link Update}
  */
 public record Announcement(
     Key key,

@@ -7,26 +7,32 @@ import io.github.serfhandler.json.JsonValue;
 import java.util.List;
 
 /**
- * Who has published a version, and why. Immutable. It is what the publisher says: no signature
- * covers it, and earlier versions of this program neither keep it nor pass it on.
- *
- * @param by user and node, as {@code alice@web1}; empty if unknown
- * @param message one line for people; may be empty
+ * Who published a version, and why. Immutable. This is the publisher's own claim and is not covered by the signature. Earlier releases neither store nor forward it.
+ * @param by the user and node, such as {@code alice@web1}; empty if unknown
+ * @param message a one-line description; may be empty
  */
 public record Authorship(String by, String message) {
-  /** Of a version from a store, the API, or an earlier version of this program. */
+  /**
+   * The authorship of a version that came from a source, the API or an earlier release.
+   */
   public static final Authorship UNKNOWN = new Authorship("", "");
 
-  /** Maximum length of each text in characters; longer ones are cut. */
+  /**
+   * Maximum length of each text in characters. Longer texts are truncated.
+   */
   public static final int MAX_LENGTH = 200;
 
-  /** Makes both texts short and printable: any member can send them. */
+  /**
+   * Shortens both texts and makes them printable, since any member can send them.
+   */
   public Authorship {
     by = SafeText.shorten(SafeText.replace(by, ' '), MAX_LENGTH);
     message = SafeText.shorten(SafeText.replace(message, ' '), MAX_LENGTH);
   }
 
-  /** Reads the members that {@link #addTo} writes. What is no text is ignored. */
+  /**
+   * Reads the JSON fields that {@link #addTo} writes. Values that are not strings are ignored.
+   */
   public static Authorship of(JsonValue object) {
     String by = text("by", object);
     String message = text("why", object);
@@ -37,7 +43,9 @@ public record Authorship(String by, String message) {
     return object.member(name).orElse(null) instanceof JsonText text ? text.asText() : "";
   }
 
-  /** Adds what is known to a message or a record, and returns that. */
+  /**
+   * Adds the non-empty values to a message or history file entry, and returns the builder.
+   */
   public JsonObject.Builder addTo(JsonObject.Builder object) {
     if (!by.isEmpty()) {
       object.put("by", by);
@@ -45,7 +53,9 @@ public record Authorship(String by, String message) {
     return message.isEmpty() ? object : object.put("why", message);
   }
 
-  /** Returns this, and then less and less of it, for a message that is short of room. */
+  /**
+   * Returns this authorship followed by successively shorter forms, for a message with limited space.
+   */
   public List<Authorship> shorterForms() {
     return by.isEmpty() && message.isEmpty()
         ? List.of(this)

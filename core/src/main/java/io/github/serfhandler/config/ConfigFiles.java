@@ -32,22 +32,9 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The files of the configuration store. Below the configuration directory a key has:
- *
- * <ul>
- *   <li>{@code PRODUCT/KEY.json}: the configuration for users and programs;
- *   <li>{@code .serf-handler/config/PRODUCT/KEY.record}: its versions, see {@link KeyHistoryFile};
- *   <li>{@code KEY.edited} beside the record: an edited file that an update replaced;
- *   <li>{@code KEY.turn} beside the record: a lent version, see {@link StagingFile};
- *   <li>{@code KEY.offer} beside the record: what {@code KEY.json} becomes if a long version is
- *       lent to this node, or is published;
- *   <li>{@code KEY.record.broken} beside the record: a record that could not be read. Another
- *       version of this program may be able to, see {@link #readSetAside};
- *   <li>instead of all these, if it was deleted long ago, a line in the {@link TombstoneArchive}.
- * </ul>
- *
- * <p>Each method that writes is one atomic step. Tests end the process between any two of them.
- * Files are written by the thread that has the {@link ConfigLock}, or by several threads for it.
+ * The on-disk layout of the configuration store. Each key has these files below the configuration directory: <ul> <li>{@code PRODUCT/KEY.json}: the value, for users and programs; <li>{@code .serf-handler/config/PRODUCT/KEY.record}: the history file; see {@link KeyHistoryFile}; <li>{@code KEY.edited} next to the history file: a copy of an edited file that an update replaced; <li>{@code KEY.turn} next to the history file: a staged version; see {@link StagingFile}; <li>{@code KEY.offer} next to the history file: the content of a large version, which becomes {@code KEY.json} if the version is staged on this node or published; <li>{@code KEY.record.broken} next to the history file: a history file that could not be read. Another release may be able to read it; see {@link #readSetAside}. </ul>
+ * <p>A key that was deleted long ago has only a line in the {@link TombstoneArchive}.
+ * <p>Each method that writes is one atomic step, and tests kill the process between any two steps. Files are written by the thread that holds the {@link ConfigLock}, or by several threads on its behalf.
  */
 class ConfigFiles {
   private static final int THREADS = 4;
@@ -67,17 +54,15 @@ class ConfigFiles {
   private final TombstoneArchive archive;
 
   /**
-   * By product, until the next {@link #sync}: to read the directory for each file would be slow.
+   * The prevailing file mode by product, cached until the next {@link #sync} because reading the directory for each file would be slow.
    */
   private final Map<String, Integer> usualModes = new ConcurrentHashMap<>();
 
   private final Path maxKeys;
 
   /**
-   * Creates the files of a configuration directory.
-   *
-   * @param mode permission bits of a new {@code PRODUCT/KEY.json}; empty for those that most files
-   *     of its product have
+   * Creates an accessor for the files in a configuration directory.
+   * @param mode the permission bits of a new {@code PRODUCT/KEY.json}; empty to use those of most files of its product
    */
   ConfigFiles(Path confDir, FileStore store, OptionalInt mode) {
     this.confDir = confDir;
@@ -114,7 +99,9 @@ class ConfigFiles {
     return beside(key, LENT);
   }
 
-  /** Returns the record and the file of a key. */
+  /**
+   * Returns the paths of a key's history file and value file.
+   */
   List<Path> of(Key key) {
     return List.of(record(key), file(key));
   }
@@ -123,7 +110,9 @@ class ConfigFiles {
     return records.resolve(key.product()).resolve(key.name() + ending);
   }
 
-  /** Returns the name of a file below the configuration directory, for messages. */
+  /**
+   * Returns a file's path relative to the configuration directory, for messages.
+   */
   String name(Path file) {
     return confDir.relativize(file).toString();
   }
@@ -146,7 +135,9 @@ class ConfigFiles {
     rejectLink(records.resolve(product));
   }
 
-  /** Checks the files of a key before they are written, as {@link #checkProduct}. */
+  /**
+   * Checks a key's files before they are written, like {@link #checkProduct}.
+   */
   void check(Key key) {
     checkProduct(key.product());
     rejectLink(file(key));
@@ -161,7 +152,9 @@ class ConfigFiles {
     }
   }
 
-  /** Returns the products that have a file or a record. */
+  /**
+   * Returns the products that have a value file or a history file.
+   */
   SortedSet<String> products() {
     SortedSet<String> products = new TreeSet<>();
     for (String name : names(confDir, "")) {
@@ -177,24 +170,32 @@ class ConfigFiles {
     return products;
   }
 
-  /** Returns the names of the keys of a product that have a record or a file. */
+  /**
+   * Returns the names of a product's keys that have a history file or a value file.
+   */
   SortedSet<String> names(String product) {
     SortedSet<String> names = namesOfRecords(product);
     names.addAll(namesOfFiles(product));
     return names;
   }
 
-  /** Returns the names of the keys of a product that have a file. */
+  /**
+   * Returns the names of a product's keys that have a value file.
+   */
   SortedSet<String> namesOfFiles(String product) {
     return names(confDir.resolve(product), FILE);
   }
 
-  /** Returns the names of the keys of a product that have a record, or one that was set aside. */
+  /**
+   * Returns the names of a product's keys that have a history file, including one that was set aside.
+   */
   SortedSet<String> namesOfRecords(String product) {
     return names(records.resolve(product), RECORD);
   }
 
-  /** Returns the directories whose names change when a key of the product appears or goes. */
+  /**
+   * Returns the directories whose entries change when a key of the product is added or removed.
+   */
   List<Path> directories(String product) {
     return List.of(records.resolve(product), confDir.resolve(product));
   }
@@ -207,18 +208,22 @@ class ConfigFiles {
     return count;
   }
 
-  /** Returns the legal names in a directory that have this ending, without it. */
+  /**
+   * Returns the legal names of the files in a directory that have the given suffix, without the suffix.
+   */
   private SortedSet<String> names(Path directory, String ending) {
     return names(directory, ending, Integer.MAX_VALUE);
   }
 
-  /** Returns any of them if there are more than {@code max}. */
+  /**
+   * Returns up to {@code max} legal names of files with the given suffix. If there are more, the choice is arbitrary.
+   */
   private SortedSet<String> names(Path directory, String ending, int max) {
     SortedSet<String> names = new TreeSet<>();
     if (!directory.equals(confDir) && !Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
       return names;
     }
-    // With "." this does not block if there is a pipe.
+    // Resolving "." avoids blocking if the path is a named pipe.
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory.resolve("."))) {
       for (Path file : files) {
         String name = String.valueOf(file.getFileName());
@@ -251,8 +256,7 @@ class ConfigFiles {
   }
 
   /**
-   * Returns the lent version of a key, also one that was given back; empty if this version or a
-   * newer one is published.
+   * Returns a key's staged or rolled-back version; empty if that version or a newer one has been published.
    */
   Optional<StagingFile> readLent(Key key, Optional<KeyHistoryFile> record) {
     return StagingFile.read(store, lent(key))
@@ -262,7 +266,9 @@ class ConfigFiles {
                     || record.get().newest().version().number() < file.lent().version().number());
   }
 
-  /** Returns the keys that have a lent version, or have given one back. */
+  /**
+   * Returns the keys that have a staged or rolled-back version.
+   */
   List<Key> lentKeys() {
     return keysWith(LENT);
   }
@@ -301,16 +307,20 @@ class ConfigFiles {
     boolean unused = batch.remove(lent(key));
   }
 
-  /** Notes that the publisher of a lent version was heard just now. */
+  /**
+   * Records that a message from the publisher of a staged version has just arrived.
+   */
   void touchLent(Key key, long millis) {
     try {
       Files.setLastModifiedTime(lent(key), FileTime.fromMillis(millis));
     } catch (IOException e) {
-      // Then the version is given back a little earlier after a restart.
+      // The only consequence is that the version is rolled back slightly earlier after a restart.
     }
   }
 
-  /** Returns the time of the last {@link #touchLent}, in milliseconds since 1970. */
+  /**
+   * Returns the time of the last {@link #touchLent}, in epoch milliseconds.
+   */
   long lentMillis(Key key) {
     return FileFingerprint.of(lent(key)).timeNanos() / 1_000_000;
   }
@@ -319,7 +329,9 @@ class ConfigFiles {
     return archive;
   }
 
-  /** Returns the deleted keys that have a record. */
+  /**
+   * Returns the tombstones of the deleted keys that still have a history file.
+   */
   List<Deletion> deletions() {
     List<Deletion> deletions = new ArrayList<>();
     for (String product : names(records, "")) {
@@ -333,7 +345,9 @@ class ConfigFiles {
     return deletions;
   }
 
-  /** Returns the deletion of a key; empty if it is not deleted, or has no record. */
+  /**
+   * Returns a key's tombstone; empty if the key is not deleted or has no history file.
+   */
   Optional<Deletion> deletion(Key key) {
     try {
       return readRecord(key)
@@ -341,25 +355,31 @@ class ConfigFiles {
           .filter(newest -> newest.version().deleted())
           .map(newest -> new Deletion(key, newest));
     } catch (KeyHistoryFile.BrokenException e) {
-      return Optional.empty(); // Reported when its product is read.
+      return Optional.empty(); // The broken file is reported when its product is read.
     }
   }
 
-  /** Moves deletions from their records to the archive. */
+  /**
+   * Moves tombstones from their history files to the archive.
+   */
   void archive(List<Deletion> deletions) {
     archive.add(deletions);
     deletions.forEach(deletion -> removeRecord(deletion.key()));
     sync();
   }
 
-  /** Saves how many keys this node can keep, for other processes. */
+  /**
+   * Saves this node's key limit for other processes.
+   */
   void writeMaxKeys(int max) {
     var unused =
         batch.writePrivate(maxKeys, ByteBuffer.wrap(Integer.toString(max).getBytes(UTF_8)));
     sync();
   }
 
-  /** Returns how many keys this node can keep; empty if it is far from that. */
+  /**
+   * Returns this node's saved key limit; empty if the node has never come close to it.
+   */
   OptionalInt readMaxKeys() {
     long max =
         store
@@ -378,12 +398,16 @@ class ConfigFiles {
     return THREADS;
   }
 
-  /** Fails if the file of a key cannot be written, for example because it is a directory. */
+  /**
+   * Throws if a key's value file cannot be written, for example because it is a directory.
+   */
   void prepareFile(Key key) {
     store.prepare(file(key));
   }
 
-  /** Copies a file that another program wrote beside itself, and returns the copy. */
+  /**
+   * Makes a backup, in the same directory, of a value file that another program wrote. Returns the path of the backup.
+   */
   Path copyOriginal(Key key) {
     return file(key).resolveSibling(store.copyBeside(file(key)).getFileName());
   }
@@ -393,7 +417,9 @@ class ConfigFiles {
     batch.writePrivate(edited(key), ByteBuffer.wrap(bytes));
   }
 
-  /** Renames a record that cannot be read, and returns its new name. */
+  /**
+   * Renames a history file that cannot be read, and returns its new path.
+   */
   Path setRecordAside(Key key) {
     Path broken = beside(key, RECORD + BROKEN);
     batch.rename(record(key), broken);
@@ -401,9 +427,7 @@ class ConfigFiles {
   }
 
   /**
-   * Returns the record that was set aside, if it is valid: version 2 of the signatures could not
-   * read those of version 1, and the other way round. Empty if something has happened to the key
-   * since: somebody removed its file or put a newer one there.
+   * Returns the history file that was set aside, if it is valid. Releases with version 2 signatures could not read files with version 1 signatures, and vice versa. Returns empty if the key has changed since then, that is, if its value file was removed or replaced by a newer one.
    */
   Optional<KeyHistoryFile> readSetAside(Key key) {
     try {
@@ -421,11 +445,13 @@ class ConfigFiles {
                   && file.update().map(u -> u.version().number()).orElse(0L) <= newest.number();
       return isUnchanged ? record : Optional.empty();
     } catch (KeyHistoryFile.BrokenException | RejectedException e) {
-      return Optional.empty(); // It stays for people to look at.
+      return Optional.empty(); // The file is kept for manual inspection.
     }
   }
 
-  /** Uses the record again that was set aside. */
+  /**
+   * Restores the history file that was set aside.
+   */
   void takeRecordBack(Key key) {
     batch.rename(beside(key, RECORD + BROKEN), record(key));
   }
@@ -435,9 +461,8 @@ class ConfigFiles {
   }
 
   /**
-   * Writes the file of a key, or removes it if there are no bytes.
-   *
-   * @param access mode and owner of a missing file, as far as the settings leave them open
+   * Writes a key's value file, or removes it if {@code bytes} is empty.
+   * @param access the mode and owner to use if the file is missing and the settings do not specify them
    */
   void writeFile(Key key, byte[] bytes, String access) {
     if (bytes.length == 0) {
@@ -455,14 +480,12 @@ class ConfigFiles {
   }
 
   /**
-   * Returns the permission bits that more than half of the published files of a product have; the
-   * default if there are none. Programs that read these files have to read a new one, too. The
-   * first format had no setting for this: its files were usually readable for all.
+   * Returns the permission bits that more than half of a product's published files have, or the default if there is no majority. Programs that read those files must be able to read a new one too. The legacy format had no setting for the mode, and its files were usually world-readable.
    */
   private int usualMode(String product) {
     Map<Integer, Integer> counts = new HashMap<>();
     Path directory = confDir.resolve(product);
-    // With "." this does not block if there is a pipe.
+    // Resolving "." avoids blocking if the path is a named pipe.
     try (DirectoryStream<Path> files =
         Files.newDirectoryStream(directory.resolve("."), "*" + FILE)) {
       int left = COMPARED_FILES;
@@ -497,7 +520,9 @@ class ConfigFiles {
     boolean unused = batch.remove(record(key));
   }
 
-  /** Makes all changes until now durable. Before, a crash may keep any part of them. */
+  /**
+   * Makes all changes so far durable. Until then, any subset of them may survive a crash.
+   */
   void sync() {
     batch.sync();
     usualModes.clear();

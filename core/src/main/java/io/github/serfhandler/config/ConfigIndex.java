@@ -24,20 +24,19 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Index in memory of the keys in a {@link ConfigStore}, without contents: some 800 bytes for a key.
- * Thread-safe; others can read while one thread refreshes.
- *
- * <p>A refresh reads only files whose inode, size or time has changed, so it can be done every few
- * seconds. It completes updates after a crash, as {@link ConfigStore#states} does.
- *
- * <p>Several parts of a process {@link #share} one index. Each refreshes the products that it wants
- * and gets all changes since its last refresh, whoever has found them.
+ * An in-memory index of the keys in a {@link ConfigStore}, without their contents. It needs about 800 bytes per key. Thread-safe; other threads can read while one thread refreshes.
+ * <p>A refresh reads only files whose inode, size or timestamp has changed, so it can run every few seconds. Like {@link ConfigStore#states}, it completes updates that a crash interrupted.
+ * <p>Several components of a process {@link #share} one index. Each refreshes the products that it needs and receives all changes since its own last refresh, whichever component found them.
  */
 public final class ConfigIndex implements AutoCloseable {
-  /** How long a part that {@link #follow}s waits for others to read the directories again. */
+  /**
+   * How long a component that has called {@link #follow} relies on another component's scan before it scans the directories itself.
+   */
   private static final long FOLLOW_MILLIS = 10_000;
 
-  /** Of more files in an unchanged directory, only some are looked at in one refresh. */
+  /**
+   * If an unchanged directory has more files than this, each refresh checks only some of them.
+   */
   private static final int LARGE = 2000;
 
   private static final int FILES_PER_ROUND = 1000;
@@ -47,7 +46,9 @@ public final class ConfigIndex implements AutoCloseable {
   /** The products of the last refresh. */
   private volatile Set<String> wanted = Set.of();
 
-  /** What others have found since the last refresh. */
+  /**
+   * The changes that this component has not yet returned from a refresh.
+   */
   private final Map<Key, Change> unseen = new LinkedHashMap<>();
 
   /** See {@link Refreshed#rewritten}. */
@@ -66,26 +67,31 @@ public final class ConfigIndex implements AutoCloseable {
     data.users.add(this);
   }
 
-  /** Returns the store, to read contents. */
+  /**
+   * Returns the underlying store, from which contents can be read.
+   */
   public ConfigStore store() {
     return data.store;
   }
 
-  /** Returns the same index for another part of the process, which has to close it. */
+  /**
+   * Returns a handle on this index for another component of the process, which must close it.
+   */
   public ConfigIndex share() {
     return new ConfigIndex(data);
   }
 
   /**
-   * Leaves the reading of directories to other parts, as long as there are any.
-   *
-   * @param onChange is called when one of them has found a change; must not wait
+   * Makes this component rely on the directory scans of other components, as long as there are any.
+   * @param onChange called when another component has found a change; must not block
    */
   public void follow(Runnable onChange) {
     signal = onChange;
   }
 
-  /** What all parts share; also the lock of everything that is not thread-safe by itself. */
+  /**
+   * The state that all components share. Also the lock for everything that is not thread-safe by itself.
+   */
   private static final class Data {
     final ConfigStore store;
     final Clock clock;
@@ -97,31 +103,36 @@ public final class ConfigIndex implements AutoCloseable {
       this.clock = clock;
     }
 
-    /** Forgets the products that nobody wants. */
+    /**
+     * Drops the products that no component needs.
+     */
     void forgetUnwanted() {
       products.keySet().removeIf(product -> users.stream().noneMatch(u -> u.wants(product)));
     }
   }
 
   /**
-   * The files of a key when they were read.
-   *
-   * @param settled record and file before that; null if they may have changed since
-   * @param content the file, without what a new mode or owner changes
+   * The fingerprints of a key's files at the time they were read.
+   * @param settled the fingerprints of the history file and the value file before the read; null if the files may have changed since
+   * @param content the fingerprint of the value file, ignoring changes of mode or owner
    */
   private record Reading(@Nullable List<FileFingerprint> settled, FileFingerprint content) {}
 
   private static final class Product {
     final ConcurrentSkipListMap<String, KeyState> keys = new ConcurrentSkipListMap<>();
 
-    /** The files of each of them when they were read. */
+    /**
+     * The file fingerprints by key name.
+     */
     final Map<String, Reading> readings = new HashMap<>();
 
     List<FileFingerprint> directories = List.of();
     int round;
     volatile String problem = "";
 
-    /** Who has read the directories last, and when. */
+    /**
+     * The component that last scanned the directories; {@code readAt} is the time of that scan.
+     */
     @Nullable ConfigIndex reader;
 
     long readAt;
@@ -136,13 +147,10 @@ public final class ConfigIndex implements AutoCloseable {
   public record Change(Key key, Optional<KeyState> before, Optional<KeyState> now) {}
 
   /**
-   * Result of a refresh. Immutable.
-   *
+   * The result of a refresh. Immutable.
    * @param changes the changes, in the order in which they were found
-   * @param rewritten keys without a change whose file somebody has written since, other than by
-   *     {@link #refresh(Key)}. It may have had another content for a moment, which programs have
-   *     read
-   * @param problems a line for each product that could not be read; its keys stay as they were
+   * @param rewritten the unchanged keys whose file was rewritten, other than through {@link #refresh(Key)}. Programs may have read a different content from the file in between
+   * @param problems one line for each product that could not be read; its keys keep their previous state
    */
   public record Refreshed(List<Change> changes, Set<Key> rewritten, List<String> problems) {}
 
@@ -205,7 +213,9 @@ public final class ConfigIndex implements AutoCloseable {
     }
   }
 
-  /** Tells all parts that want the product. */
+  /**
+   * Passes a change to all components that need its product.
+   */
   private void publish(Change change) {
     for (ConfigIndex user : data.users) {
       if (user.wants(change.key().product())) {
@@ -218,7 +228,9 @@ public final class ConfigIndex implements AutoCloseable {
     }
   }
 
-  /** Joins a change with an earlier one that this part has not seen. */
+  /**
+   * Queues a change, merging it with an earlier one that this component has not yet seen.
+   */
   private void add(Change change) {
     Change earlier = unseen.remove(change.key());
     Optional<KeyState> before = earlier == null ? change.before() : earlier.before();
@@ -229,7 +241,9 @@ public final class ConfigIndex implements AutoCloseable {
     }
   }
 
-  /** Ends the use of a shared index. */
+  /**
+   * Releases this handle on the shared index.
+   */
   @Override
   public void close() {
     synchronized (data) {
@@ -251,7 +265,7 @@ public final class ConfigIndex implements AutoCloseable {
     if (!isUnchanged) {
       names = files.names(product);
       retain(product, known, names, changes);
-      // Before they are read: an earlier version may have stored any number of them.
+      // Check before reading the keys: an earlier release may have stored any number of them.
       int others = data.products.values().stream().mapToInt(each -> each.keys.size()).sum();
       data.store.limit().checkMemory(others - known.keys.size() + names.size());
     }
@@ -261,10 +275,10 @@ public final class ConfigIndex implements AutoCloseable {
       Reading last = known.readings.get(name);
       List<FileFingerprint> read = last == null ? null : last.settled();
       if (isUnchanged && read != null && Math.floorMod(name.hashCode(), rounds) != round) {
-        continue; // Only a file that somebody edits in place can have changed: it has its turn.
+        continue; // Only an in-place edit can have changed this file, and a later round checks it.
       }
       Key key = new Key(product, name);
-      // Users edit a file in place, but records are always replaced, which their directory shows.
+      // Users may edit a value file in place, but history files are always replaced, which changes their directory.
       if (read == null
           || !fingerprint(files.file(key)).equals(read.get(1))
           || (recordsChanged && !fingerprint(files.record(key)).equals(read.get(0)))) {
@@ -282,7 +296,9 @@ public final class ConfigIndex implements AutoCloseable {
     known.directories = isSettled(directories, now) ? directories : List.of();
   }
 
-  /** Removes the keys of a product that are not among these. */
+  /**
+   * Removes the keys of a product that are not in {@code names}.
+   */
   private static void retain(
       String product, Product known, Set<String> names, List<Change> changes) {
     for (String name : known.keys.keySet()) {
@@ -319,7 +335,7 @@ public final class ConfigIndex implements AutoCloseable {
     if (state.newest().isPresent() || state.drift().isPresent()) {
       current = Optional.of(state);
       known.keys.put(name, state);
-      // These two can end without a change of the files themselves.
+      // BEHIND and UNREADABLE can resolve without any change to the files themselves.
       Drift drift = state.drift().orElse(null);
       boolean isSettled =
           drift != Drift.BEHIND && drift != Drift.UNREADABLE && isSettled(found, now);

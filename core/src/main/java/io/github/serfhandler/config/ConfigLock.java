@@ -15,14 +15,15 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lock for changes of the files in a configuration directory. One thread of one process has it
- * at a time; it ends with the process. Thread-safe.
+ * The lock that guards changes to the files in a configuration directory. Only one thread of one process holds it at a time, and it is released when the process exits. Thread-safe.
  */
 final class ConfigLock {
   /** Default timeout. Long enough for another process that stores many keys on a slow disk. */
   static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** For all directories: closing any channel of a file releases the process's lock on it. */
+  /**
+   * One in-process lock for all directories, because closing any channel of a file releases the process's lock on that file.
+   */
   private static final ReentrantLock PROCESS = new ReentrantLock(true);
 
   private final Path file;
@@ -47,7 +48,7 @@ final class ConfigLock {
     Optional<FileLock> lock = Optional.empty();
     try {
       Duration left = timeout.minusNanos(System.nanoTime() - start);
-      // Only for the owner: every user who can open the file can lock it.
+      // Only the owner gets access, because any user who can open the file can lock it.
       lock =
           FileLock.acquire(
               Directories.open(file, "rw-------", Set.of(StandardOpenOption.WRITE)), left);
@@ -69,7 +70,6 @@ final class ConfigLock {
     return new StoreException("cannot lock", file, new IOException(reason));
   }
 
-  /** Releases the lock. */
   void release() {
     FileLock lock = held;
     held = null;

@@ -36,13 +36,21 @@ import java.util.regex.Pattern;
 public final class ConfigRenderer implements Renderer {
   /** The format of the file. */
   public enum Format {
-    /** With 4 spaces. */
+    /**
+     * JSON, indented by 4 spaces.
+     */
     JSON,
-    /** In block style. */
+    /**
+     * YAML in block style.
+     */
     YAML,
-    /** As {@code java.util.Properties} reads it; nested names have dots between them. */
+    /**
+     * The format of {@code java.util.Properties}. Nested names are joined with dots.
+     */
     PROPERTIES,
-    /** As a shell, systemd and Docker read it; nested names have underscores between them. */
+    /**
+     * Environment variables for a shell, systemd or Docker. Nested names are joined with underscores.
+     */
     ENV
   }
 
@@ -55,7 +63,9 @@ public final class ConfigRenderer implements Renderer {
   private final Format format;
   private final String file;
 
-  /** For a key of a product, both legal names. */
+  /**
+   * Creates a renderer for one key. {@code product} and {@code key} must be legal names.
+   */
   public ConfigRenderer(PublishedConfig config, String product, String key, Format format) {
     this(config, product, key, format, "a file");
   }
@@ -94,7 +104,9 @@ public final class ConfigRenderer implements Renderer {
     return true;
   }
 
-  /** The file goes when the key was deleted, or with the key when the node has left the product. */
+  /**
+   * The file is obsolete if the key was deleted, or if the key is gone because the node has left the product.
+   */
   @Override
   public Optional<String> obsolete(Snapshot snapshot) {
     config.begin();
@@ -134,8 +146,7 @@ public final class ConfigRenderer implements Renderer {
   }
 
   /**
-   * Returns the variables that a {@code .env} file of a content would have, without quotes.
-   *
+   * Returns the variables that a {@code .env} file for the content would define, without quoting.
    * @throws RenderException if two values would have the same name
    */
   public static Map<String, String> variables(Key key, JsonObject content) {
@@ -152,7 +163,9 @@ public final class ConfigRenderer implements Renderer {
     return product + "/" + key;
   }
 
-  /** Appends a value with a line break at its end, behind the indent of its first line. */
+  /**
+   * Appends a value and a line break. The caller has already written the indent of the first line.
+   */
   private void yaml(JsonValue value, String indent, Utf8Buffer out) {
     if (out.length() > MAX_BYTES) {
       throw failure(name() + " is larger than 16 MiB as YAML; use JSON");
@@ -184,7 +197,9 @@ public final class ConfigRenderer implements Renderer {
     }
   }
 
-  /** Returns {@code 1e5} as {@code 1.0e+5}: YAML 1.1 takes the shorter forms for text. */
+  /**
+   * Formats a number so that {@code 1e5} becomes {@code 1.0e+5}, because YAML 1.1 reads the shorter forms as strings.
+   */
   private static String yamlNumber(JsonNumber number) {
     return number
         .text()
@@ -205,7 +220,9 @@ public final class ConfigRenderer implements Renderer {
     }
   }
 
-  /** Returns all values that are not objects or lists, by their full names. */
+  /**
+   * Returns all scalar values by their full names.
+   */
   private Map<String, String> flat(JsonObject content) {
     Map<String, String> values = new LinkedHashMap<>();
     flatten("", content, values);
@@ -245,7 +262,7 @@ public final class ConfigRenderer implements Renderer {
     for (Map.Entry<String, String> value : values.entrySet()) {
       lines.add(property(value.getKey(), value.getValue()));
     }
-    if (isSorted) { // Not by the names alone, as in the values.
+    if (isSorted) { // Sorts whole lines, which differs from sorting by name alone.
       Collections.sort(lines);
     }
     lines.forEach(line -> out.ascii(line).ascii('\n'));
@@ -258,15 +275,14 @@ public final class ConfigRenderer implements Renderer {
     try {
       properties.store(text, null);
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // Not in memory.
+      throw new UncheckedIOException(e); // Cannot happen when writing to memory.
     }
     // The first line is a comment with the time.
     return text.toString(StandardCharsets.US_ASCII).lines().skip(1).findFirst().orElseThrow();
   }
 
   /**
-   * A value without quotes if possible, which Docker would take for a part of it, else in single
-   * quotes. With an apostrophe it is in double quotes: systemd does not join {@code 'it'\''s'}.
+   * Quotes a value for a {@code .env} file. Quotes are omitted where possible, because Docker treats them as part of the value. Otherwise single quotes are used, or double quotes if the value contains an apostrophe, because systemd does not concatenate {@code 'it'\''s'}.
    */
   private String word(String name, String value) {
     if (PLAIN_VALUE.matcher(value).matches()) {

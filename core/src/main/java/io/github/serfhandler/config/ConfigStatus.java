@@ -15,17 +15,13 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Answer of a node to the query {@code config_status}, short enough for Serf. Immutable. The
- * payload of the query is {@code PRODUCT/KEY}, {@code PRODUCT}, or empty for all products.
- *
- * @param products the products, if the query was about all or one
- * @param more whether other products had no room in the answer
- * @param key the key, if the query was about one and the node knows it; it may be deleted
+ * A node's response to the query {@code config_status}, short enough for Serf. Immutable. The payload of the query is {@code PRODUCT/KEY}, {@code PRODUCT}, or empty for all products.
+ * @param products the status of each product, if the query was about one or all products
+ * @param more whether further products did not fit into the response
+ * @param key the status of the key, if the query was about a key that the node knows; the key may be deleted
  * @param fleet the {@link FleetIdentity} for signatures; empty if the node accepts any
- * @param isRolling whether the node wants changes of the key in turns; it has this also if it does
- *     not know the key
- * @param isEarlier whether the node knows neither {@link Authorship} nor {@link Preview}; only in
- *     an answer about a key
+ * @param isRolling whether the node requires rolling updates for the key; also set if the node does not know the key
+ * @param isEarlier whether the node runs a release that supports neither {@link Authorship} nor {@link Preview}; only set in a response about a key
  */
 public record ConfigStatus(
     List<ProductStatus> products,
@@ -34,22 +30,30 @@ public record ConfigStatus(
     Optional<String> fleet,
     boolean isRolling,
     boolean isEarlier) {
-  /** In the place of a drift: the node knows the key, and could not fetch any version of it yet. */
+  /**
+   * The drift value that means that the node knows of the key but could not fetch any version of it yet.
+   */
   static final String MISSING = "missing";
 
   private static final int MAX_PRODUCTS_BYTES = 850;
 
-  /** It has to fit in the answer. */
+  /**
+   * Maximum length of a reason, which must fit into the response.
+   */
   private static final int MAX_REASON = 160;
 
-  /** A shorter one says nothing. */
+  /**
+   * A reason is omitted rather than shortened below this length.
+   */
   private static final int MIN_REASON = 40;
 
   public ConfigStatus {
     products = List.copyOf(products);
   }
 
-  /** The status on a node with this version of the program. */
+  /**
+   * Creates the status of a node that runs the current release.
+   */
   public ConfigStatus(
       List<ProductStatus> products,
       boolean more,
@@ -60,16 +64,13 @@ public record ConfigStatus(
   }
 
   /**
-   * Status of a product. Immutable.
-   *
-   * @param keys number of keys without the deleted ones
-   * @param digest 16 hexadecimal digits, equal on all nodes with the same configuration
-   * @param drifted number of files that are not as published
-   * @param unreadable how many of these the node may not read
-   * @param versions sum of the version numbers, deleted keys included, at most {@link
-   *     Version#MAX_NUMBER}; lower on a node that is out of date; -1 if the node does not say it
-   * @param reason the first key whose newest version is rejected or not in effect on the node, and
-   *     why, in one line: {@code db: the reload of a.cfg failed}; empty if there is none
+   * The status of a product on one node. Immutable.
+   * @param keys the number of keys, excluding deleted ones
+   * @param digest 16 hexadecimal digits that are equal on all nodes with the same configuration
+   * @param drifted the number of files that differ from the published version
+   * @param unreadable how many of those files the node has no permission to read
+   * @param versions the sum of the version numbers, including deleted keys, at most {@link Version#MAX_NUMBER}; lower on a node that is behind; -1 if the node does not report it
+   * @param reason one line with the first key whose newest version is rejected or not in effect, and the cause, such as {@code db: the reload of a.cfg failed}; empty if there is no such key
    */
   public record ProductStatus(
       String product,
@@ -83,13 +84,17 @@ public record ConfigStatus(
       reason = SafeText.shorten(reason, MAX_REASON);
     }
 
-    /** One whose newest versions are all in effect. */
+    /**
+     * Creates the status of a product whose newest versions are all in effect.
+     */
     public ProductStatus(
         String product, int keys, String digest, int drifted, int unreadable, long versions) {
       this(product, keys, digest, drifted, unreadable, versions, "");
     }
 
-    /** Returns the values in an answer; the last one is missing if there is no reason. */
+    /**
+     * Returns the JSON array for a response. The last element is omitted if there is no reason.
+     */
     private JsonArray json(String shownReason) {
       List<JsonValue> cells =
           new ArrayList<>(
@@ -108,23 +113,18 @@ public record ConfigStatus(
   }
 
   /**
-   * Status of a key. Immutable.
-   *
-   * @param version the newest version; empty if the node has none, or cannot read it
-   * @param drift how the file differs from it, a {@link Drift} in small letters; empty if it does
-   *     not; {@code missing} if the node could not fetch any version yet
-   * @param rejected number of a newer version that the node rejected
-   * @param signature signature of the version
-   * @param fromStore whether the version comes from a followed store
-   * @param time when the node stored the version, in milliseconds since 1970 by its clock; 0 if
-   *     unknown
-   * @param reason why the newest version was rejected or is not in effect on the node, in one line;
-   *     empty if it is
-   * @param order the order of the members, see {@link Update#order}; empty if the node does not say
-   * @param takenBack number of a newer version that the node has given back a short time ago,
-   *     before it was published
-   * @param previous number of the version to which the node would roll back; empty if it keeps none
-   * @param isPlanned whether what the reason says only takes its time, and nothing has failed
+   * The status of a key on one node. Immutable.
+   * @param version the newest version; empty if the node has none or cannot read it
+   * @param drift how the file differs from that version, as a {@link Drift} in lower case; empty if it does not differ; {@code missing} if the node could not fetch any version yet
+   * @param rejected the number of a newer version that the node rejected
+   * @param signature the signature of the version
+   * @param fromStore whether the version comes from a configuration source
+   * @param time when the node stored the version, in epoch milliseconds by its own clock; 0 if unknown
+   * @param reason one line that says why the newest version was rejected or is not in effect; empty if it is in effect
+   * @param order the order of the JSON fields (see {@link Update#order}); empty if the node does not report it
+   * @param takenBack the number of a newer staged version that the node recently rolled back
+   * @param previous the number of the version to which the node would roll back; empty if it keeps none
+   * @param isPlanned whether the reason describes an expected delay rather than a failure
    */
   public record KeyStatus(
       Optional<Version> version,
@@ -144,7 +144,9 @@ public record ConfigStatus(
       reason = SafeText.shorten(reason, MAX_REASON);
     }
 
-    /** The status on a node that says nothing of what this constructor leaves out. */
+    /**
+     * Creates the status of a node that does not report the remaining fields.
+     */
     public KeyStatus(
         Optional<Version> version,
         String drift,
@@ -167,7 +169,9 @@ public record ConfigStatus(
           false);
     }
 
-    /** Returns the number of the version that the node tries before it is published; else -1. */
+    /**
+     * Returns the number of the version that is staged on the node; -1 if there is none.
+     */
     public long trying() {
       return drift.startsWith(TRYING) ? Version.parseNumber(drift.substring(TRYING.length())) : -1;
     }
@@ -184,26 +188,31 @@ public record ConfigStatus(
     }
   }
 
-  /** Returns a drift in small letters; empty if there is none. */
+  /**
+   * Returns the name of a drift in lower case; empty if there is no drift.
+   */
   public static String word(Optional<Drift> drift) {
     return drift.isPresent() ? drift.get().name().toLowerCase(Locale.ROOT) : "";
   }
 
   /**
-   * Returns this status with the whole hash of a version if it is this one: nodes of the first
-   * format send only the beginning.
+   * Returns a copy in which the key's version has its full hash, if it matches {@code known}. Nodes that use the legacy format send only a prefix of the hash.
    */
   public ConfigStatus knowing(Version known) {
     return new ConfigStatus(
         products, more, key.map(status -> status.knowing(known)), fleet, isRolling, isEarlier);
   }
 
-  /** Returns the payload of the answer, without the products that have no room. */
+  /**
+   * Returns the payload of the response. Products that do not fit are omitted.
+   */
   public byte[] payload() {
     return payload(ConfigStatus::json, isEarlier);
   }
 
-  /** Returns the payload of the answer to a question of the first format. */
+  /**
+   * Returns the payload of the response to a query in the legacy format.
+   */
   byte[] firstPayload() {
     return payload(LegacyStatusFormat::json, /* asEarlier= */ true);
   }
@@ -283,14 +292,16 @@ public record ConfigStatus(
     return object.build();
   }
 
-  /** Parses an answer. */
+  /**
+   * Parses a response.
+   */
   public static ConfigStatus parse(byte[] payload) {
     try {
       JsonObject object = JsonValue.parseMessage(payload).asObject();
       List<ProductStatus> products = new ArrayList<>();
       for (JsonValue row : object.required("products").asArray().elements()) {
         List<JsonValue> cells = row.asArray().elements();
-        if (cells.size() < 4) { // The number of the first format.
+        if (cells.size() < 4) { // The legacy format has four values.
           throw new RejectedException("not a status: a product with too few values");
         }
         products.add(

@@ -27,24 +27,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores this node's copy of the configuration. Thread-safe, also across processes that use the
- * same directory: a lock ({@code .serf-handler/config.lock}) ensures that an older version never
- * replaces a newer one. Reading needs the lock only if something has to be repaired.
- *
- * <p>Each key has a record with its versions, and the file {@code PRODUCT/KEY.json} for users and
- * programs, see {@link ConfigFiles}. The record is written first. If a crash comes in between, the
- * next access writes the file. Edited files are reported and not overwritten until a newer version
- * comes; then a copy is kept. A file without a record counts as the version in it.
- *
- * <p>Nodes that have received the same updates, in whatever order and however often, have the same
- * files. The methods throw:
- *
- * <ul>
- *   <li>{@link StoreException} if a file or directory cannot be read or written, or the lock is not
- *       free within 30 s; a retry is safe;
- *   <li>{@link RejectedException} if the files of a key would be behind a symbolic link;
- *   <li>{@link InterruptedException} if the thread is interrupted while it waits for the lock.
- * </ul>
+ * Stores this node's copy of the configuration. Thread-safe, also across processes that use the same directory: a lock ({@code .serf-handler/config.lock}) ensures that an older version never replaces a newer one. Reads need the lock only if something must be repaired.
+ * <p>Each key has a history file with its versions, and a value file {@code PRODUCT/KEY.json} for users and programs; see {@link ConfigFiles}. The history file is written first. If the process crashes in between, the next access writes the value file. An edited value file is reported and is not overwritten until a newer version arrives, at which point a copy is kept. A value file without a history file counts as the version that it contains.
+ * <p>Nodes that have received the same updates, in any order and any number of times, have the same files. The methods throw: <ul> <li>{@link StoreException} if a file or directory cannot be read or written, or the lock cannot be acquired within 30 s; a retry is safe; <li>{@link RejectedException} if the path to a key's files contains a symbolic link; <li>{@link InterruptedException} if the thread is interrupted while it waits for the lock. </ul>
  */
 public final class ConfigStore {
   /** Default number of older versions that are kept for each key. */
@@ -58,57 +43,79 @@ public final class ConfigStore {
 
   private static final Optional<Drift> BEHIND = Optional.of(Drift.BEHIND);
 
-  /** How long people may want to end a rollout that has just ended by itself. */
+  /**
+   * How long an automatic rollback is remembered, since an operator may still try to abort that rolling update.
+   */
   private static final long TAKEN_BACK_MILLIS = Duration.ofMinutes(10).toMillis();
 
-  /** How the file of a key differs from its record. */
+  /**
+   * How a key's value file differs from its history file.
+   */
   public enum Drift {
-    /** It contains another configuration: somebody edited it. */
+    /**
+     * The file contains a different value because it was edited.
+     */
     EDITED,
-    /** It is not a configuration, or not a file. */
+    /**
+     * The file does not contain a valid value, or is not a regular file.
+     */
     BROKEN,
-    /** It has no record: no update has come yet. */
+    /**
+     * The file has no history file because no update has arrived yet.
+     */
     UNMANAGED,
-    /** It is out of date because it could not be written. */
+    /**
+     * The file is out of date because it could not be written.
+     */
     BEHIND,
-    /** This user may not read the file or its record. */
+    /**
+     * The current user has no permission to read the file or its history file.
+     */
     UNREADABLE,
-    /** It has a version that is not published yet, see {@link #lend}. */
+    /**
+     * The file contains a staged version that is not published yet; see {@link #lend}.
+     */
     TRYING
   }
 
   /**
-   * State of a key on this node. Immutable.
-   *
-   * @param newest the newest version; empty without a record
-   * @param drift how the file differs from it; empty if it does not
-   * @param lent the version that the file shows before it is published; empty if there is none
+   * The state of a key on this node. Immutable.
+   * @param newest the newest version; empty if there is no history file
+   * @param drift how the value file differs from that version; empty if it does not differ
+   * @param lent the staged version that the value file contains; empty if there is none
    */
   public record KeyState(Optional<Entry> newest, Optional<Drift> drift, Optional<Version> lent) {
-    /** Creates the state of a key without a lent version. */
+    /**
+     * Creates the state of a key without a staged version.
+     */
     public KeyState(Optional<Entry> newest, Optional<Drift> drift) {
       this(newest, drift, Optional.empty());
     }
 
-    /** Returns the version that programs of this node use; empty without a record. */
+    /**
+     * Returns the version in effect on this node: the staged version, or else the newest one; empty if there is neither.
+     */
     public Optional<Version> shown() {
       return lent.isPresent() ? lent : version();
     }
 
-    /** Returns the newest version; empty without a record. */
+    /**
+     * Returns the newest published version; empty if there is no history file.
+     */
     public Optional<Version> version() {
       return newest.isPresent() ? Optional.of(newest.get().version()) : Optional.empty();
     }
   }
 
   /**
-   * The record and the file of a key at one moment. Immutable.
-   *
-   * @param record the versions; empty if no update has come yet
-   * @param lent a version that is not published yet, or was given back
+   * A snapshot of a key's history file and value file. Immutable.
+   * @param record the history file; empty if no update has arrived yet
+   * @param lent a staged or rolled-back version
    */
   record StoredKey(Optional<KeyHistoryFile> record, VisibleFile file, Optional<StagingFile> lent) {
-    /** Returns the version that an update has to exceed; null if there is neither. */
+    /**
+     * Returns the version that an update must exceed; null if neither the history file nor the value file provides one.
+     */
     @Nullable Version version() {
       if (record.isPresent()) {
         return record.get().newest().version();
@@ -130,12 +137,16 @@ public final class ConfigStore {
           drift == Drift.TRYING ? lent.map(file -> file.lent().version()) : Optional.empty());
     }
 
-    /** Returns whether the file has to show a lent version. */
+    /**
+     * Returns whether the value file should contain a staged version.
+     */
     boolean isLent() {
       return lent.isPresent() && !lent.get().lent().isReturned();
     }
 
-    /** Returns the version that the file has to show; null if there must be no file. */
+    /**
+     * Returns the version that the value file should contain; null if the file should not exist.
+     */
     @Nullable Version shown() {
       return isLent()
           ? lent.orElseThrow().lent().version()
@@ -166,8 +177,7 @@ public final class ConfigStore {
     }
 
     /**
-     * Returns how the order of the members differs from that of the record. In a sorted record it
-     * is not known: an earlier version of this program may have written it.
+     * Returns the drift caused by a different order of the JSON fields. If the history file has sorted fields, the order is unknown, because an earlier release may have written it.
      */
     private @Nullable Drift orderDrift() {
       String published = record.orElseThrow().newest().order();
@@ -178,8 +188,7 @@ public final class ConfigStore {
     }
 
     /**
-     * Returns whether an update is newer than the stored version. A file without a record gets the
-     * order of the update, as on the other nodes.
+     * Returns whether an update replaces the stored version. A value file without a history file adopts the update's field order, as on the other nodes.
      */
     boolean isReplacedBy(Update update, Version version) {
       return record.isPresent()
@@ -190,13 +199,17 @@ public final class ConfigStore {
                   && !update.order().equals(file.order()));
     }
 
-    /** Returns whether a file has a published version, or is missing. */
+    /**
+     * Returns whether the value file contains a published version or is missing.
+     */
     private boolean isPublished(@Nullable Version version) {
       return !file.isPresent()
           || (version != null && record.isPresent() && record.get().indexOf(version) >= 0);
     }
 
-    /** Returns whether somebody edited the file since its last update. */
+    /**
+     * Returns whether the value file was edited since its last update.
+     */
     boolean isEdited() {
       Drift drift = drift();
       return drift == Drift.EDITED || drift == Drift.BROKEN;
@@ -214,24 +227,24 @@ public final class ConfigStore {
   /** Problems that are already reported. */
   private final Map<Key, String> reported = new ConcurrentHashMap<>();
 
-  /** Whether a notice says so. Guarded by the lock. */
+  /**
+   * Whether the restoration of set-aside history files has been reported. Guarded by the lock.
+   */
   private boolean tookRecordsBack;
 
-  /** Creates a store whose new files have the mode of the others of their product. */
+  /**
+   * Creates a store in which a new file gets the mode of the other files of its product.
+   */
   public ConfigStore(
       Path confDir, FileStore store, Clock clock, int history, Consumer<String> notices) {
     this(confDir, store, clock, history, OptionalInt.empty(), notices);
   }
 
   /**
-   * Creates a store. Directories are created when they are needed.
-   *
-   * @param history number of older versions that are kept for each key, 0 to {@link #MAX_HISTORY};
-   *     0 counts as 1, because a file that a crash left is known by its version
-   * @param mode permission bits of new files; empty for those that most files of the product have,
-   *     {@link #DEFAULT_MODE} if there are none
-   * @param notices receives one-line messages for the user, without contents; called on the thread
-   *     that calls the store
+   * Creates a store. Directories are created on demand.
+   * @param history the number of older versions to keep for each key, 0 to {@link #MAX_HISTORY}; 0 is treated as 1, because a stale file left by a crash is recognized by its version
+   * @param mode the permission bits of new files; empty to use those of most files of the product, or {@link #DEFAULT_MODE} if there are none
+   * @param notices receives one-line messages for the user, which contain no configuration values; called on the thread that calls the store
    */
   public ConfigStore(
       Path confDir,
@@ -279,9 +292,8 @@ public final class ConfigStore {
   }
 
   /**
-   * Stores an update if it is newer than the stored version, and writes or removes the file.
-   *
-   * @param origin how it came here, for the history; cut after 128 characters
+   * Stores an update if it is newer than the stored version, and writes or removes the value file.
+   * @param origin how the update arrived, for the history; truncated to 128 characters
    * @throws RejectedException also if the file would be too long or there are too many keys
    */
   public UpdateResult apply(Update update, String origin) throws InterruptedException {
@@ -300,7 +312,7 @@ public final class ConfigStore {
   }
 
   private UpdateTransaction store(List<Update> updates, String origin) throws InterruptedException {
-    // Instant.toString would load a formatter, which takes longer than the whole update.
+    // Avoids Instant.toString, which loads a formatter and takes longer than the whole update.
     String time = LocalDateTime.ofEpochSecond(clock.millis() / 1000, 0, ZoneOffset.UTC).toString();
     time += time.length() == "2026-11-25T08:30".length() ? ":00Z" : "Z";
     lock.acquire();
@@ -318,11 +330,9 @@ public final class ConfigStore {
   }
 
   /**
-   * Lets the file of a key show a version that is not published yet. The record stays as it is, and
-   * other nodes do not learn of it. The next newer version that is published replaces it.
-   *
-   * @param lent says who publishes it and when it was this node's turn
-   * @throws RejectedException also if a newer version is published by now
+   * Stages a version: writes it to the key's value file before it is published. The history file is unchanged, and the version is not replicated to other nodes. The next newer published version replaces it.
+   * @param lent the publisher and this node's batch
+   * @throws RejectedException also if a newer version has been published in the meantime
    */
   public void lend(Update update, LentVersion lent) throws InterruptedException {
     lock.acquire();
@@ -334,9 +344,8 @@ public final class ConfigStore {
   }
 
   /**
-   * Lets the file of a key show the published version again.
-   *
-   * @return false if it did already
+   * Rolls a key's value file back from the staged version to the published version.
+   * @return false if no version was staged
    */
   public boolean giveBack(Key key, String fault) throws InterruptedException {
     lock.acquire();
@@ -352,8 +361,7 @@ public final class ConfigStore {
   }
 
   /**
-   * Keeps a version that is not published yet and too long for a message, so that {@link #content}
-   * returns it to this node and to those that fetch it. No file of a program shows it.
+   * Stores an unpublished version that is too long for a message, so that {@link #content} can return it to this node and to nodes that fetch it. No file that programs read is changed.
    */
   public void offer(Update update) throws InterruptedException {
     lock.acquire();
@@ -366,7 +374,9 @@ public final class ConfigStore {
     }
   }
 
-  /** Removes what {@link #offer} has kept of a key. */
+  /**
+   * Removes the version that {@link #offer} stored for a key.
+   */
   public void withdraw(Key key) throws InterruptedException {
     lock.acquire();
     try {
@@ -383,8 +393,7 @@ public final class ConfigStore {
   }
 
   /**
-   * Returns the lent versions, and those that were given back and not replaced since, by key. Lets
-   * the files show the former, which a crash may have prevented.
+   * Returns the staged versions, and the rolled-back versions that have not been superseded, by key. Also writes any staged version that a crash kept from reaching its value file.
    */
   public Map<Key, LentVersion> lent() throws InterruptedException {
     Map<Key, LentVersion> found = new TreeMap<>();
@@ -400,33 +409,43 @@ public final class ConfigStore {
     return found;
   }
 
-  /** Returns the lent version of a key, or one that was given back and not replaced since. */
+  /**
+   * Returns a key's staged version, or its rolled-back version if that has not been superseded.
+   */
   public Optional<LentVersion> lent(Key key) {
     try {
       return files.readLent(key, files.readRecord(key)).map(StagingFile::lent);
     } catch (BrokenException e) {
-      return Optional.empty(); // Reported when its product is read.
+      return Optional.empty(); // The broken file is reported when its product is read.
     }
   }
 
-  /** Returns the version that was given back in the last minutes; empty if none was. */
+  /**
+   * Returns the version that was rolled back in the last ten minutes; empty if there is none.
+   */
   Optional<LentVersion> takenBack(Key key) {
     return lent(key)
         .filter(LentVersion::isReturned)
         .filter(any -> Math.abs(clock.millis() - lentHeardMillis(key)) < TAKEN_BACK_MILLIS);
   }
 
-  /** Notes for a later process that the publisher of a lent version was heard just now. */
+  /**
+   * Records, for a later process, that a message from the publisher of a staged version has just arrived.
+   */
   public void heardOfLent(Key key) {
     files.touchLent(key, clock.millis());
   }
 
-  /** Returns when {@link #heardOfLent} was called last, in milliseconds since 1970. */
+  /**
+   * Returns when {@link #heardOfLent} was last called, in epoch milliseconds.
+   */
   public long lentHeardMillis(Key key) {
     return files.lentMillis(key);
   }
 
-  /** Returns the versions of a key, the newest first; empty without a record. */
+  /**
+   * Returns the versions of a key, newest first; empty if there is no history file.
+   */
   public List<Entry> history(Key key) throws InterruptedException {
     files.checkProduct(key.product());
     try {
@@ -444,7 +463,9 @@ public final class ConfigStore {
     }
   }
 
-  /** Returns the newest earlier version with another content; a deletion has none. */
+  /**
+   * Returns the newest earlier version that has a different content. Deletions are skipped.
+   */
   public Optional<Version> previous(Key key) throws InterruptedException {
     List<Version> versions = history(key).stream().map(Entry::version).toList();
     return versions.stream()
@@ -452,18 +473,24 @@ public final class ConfigStore {
         .findFirst();
   }
 
-  /** Returns the file of a key, which may be edited. */
+  /**
+   * Returns a key's value file, which may have been edited.
+   */
   public VisibleFile file(Key key) {
     files.checkProduct(key.product());
     return files.readFile(key);
   }
 
-  /** Returns whether a key has a record, also one that cannot be read. */
+  /**
+   * Returns whether a key has a history file, even an unreadable one.
+   */
   public boolean hasRecord(Key key) {
     return !Files.notExists(files.record(key));
   }
 
-  /** Returns when the newest version of a key was stored, in milliseconds since 1970. */
+  /**
+   * Returns when the newest version of a key was stored, in epoch milliseconds.
+   */
   long storedMillis(Key key) {
     return FileFingerprint.of(files.record(key)).timeNanos() / 1_000_000;
   }
@@ -482,7 +509,8 @@ public final class ConfigStore {
               .flatMap(StagingFile::content)
               .or(() -> offered(key, version));
     } catch (BrokenException e) {
-      lock.acquire(); // Another process may have replaced it meanwhile.
+      // Retry under the lock, since another process may have replaced the file in the meantime.
+      lock.acquire();
       try {
         return content(files.readRecord(key), version);
       } catch (BrokenException again) {
@@ -508,14 +536,15 @@ public final class ConfigStore {
   }
 
   /**
-   * Returns the version that an update has to exceed: that of the record, or else of the file.
-   * Empty if there is neither.
+   * Returns the version that an update must exceed: that of the history file, or else that of the value file. Empty if there is neither.
    */
   public Optional<Version> newest(Key key) throws InterruptedException {
     return entry(key).map(Entry::version);
   }
 
-  /** Returns {@link #newest} with all that is known of it. */
+  /**
+   * Returns the history entry of the {@link #newest} version.
+   */
   public Optional<Entry> entry(Key key) throws InterruptedException {
     List<Entry> entries = history(key);
     return entries.isEmpty()
@@ -524,17 +553,23 @@ public final class ConfigStore {
         : Optional.of(entries.get(0));
   }
 
-  /** Returns the products that have a record or a file. */
+  /**
+   * Returns the products that have a history file or a value file.
+   */
   public SortedSet<String> products() {
     return files.products();
   }
 
-  /** Returns the names of the keys of a product that have a record or a file. */
+  /**
+   * Returns the names of a product's keys that have a history file or a value file.
+   */
   public SortedSet<String> names(String product) {
     return files.names(product);
   }
 
-  /** Returns the state of all keys of a product by name. Completes updates after a crash. */
+  /**
+   * Returns the state of all keys of a product, by name. Completes updates that a crash interrupted.
+   */
   public SortedMap<String, KeyState> states(String product) throws InterruptedException {
     files.checkProduct(product);
     SortedMap<String, KeyState> states = new TreeMap<>();
@@ -547,15 +582,16 @@ public final class ConfigStore {
     return states;
   }
 
-  /** Returns the state of a key. Completes its update after a crash. */
+  /**
+   * Returns the state of a key. Completes an update that a crash interrupted.
+   */
   public KeyState state(Key key) throws InterruptedException {
     files.checkProduct(key.product());
     return look(key);
   }
 
   /**
-   * Removes a product that this node has left, with its history. Files that somebody edited stay.
-   *
+   * Removes a product that this node has left, including its history. Edited files are kept.
    * @return a message for each file
    */
   public List<String> forget(String product) throws InterruptedException {
@@ -563,9 +599,7 @@ public final class ConfigStore {
   }
 
   /**
-   * Removes keys that an unsigned update has given so high a version that hardly any can follow.
-   * For nodes that accept only signed updates from now on.
-   *
+   * Removes keys to which an unsigned update gave such a high version number that hardly any later version is possible. Intended for nodes that switch to accepting only signed updates.
    * @return a message for each file
    */
   public List<String> forgetBlocked() throws InterruptedException {
@@ -601,7 +635,7 @@ public final class ConfigStore {
                   .formatted(shown, reason));
           continue;
         }
-        // In this order: a file without a record would count as somebody else's.
+        // The order matters: a value file without a history file would be treated as another program's file.
         files.removeFile(key);
         files.sync();
         files.removeRecord(key);
@@ -622,9 +656,8 @@ public final class ConfigStore {
   }
 
   /**
-   * Makes the file of a key what its record says. If it was edited, a copy is kept.
-   *
-   * @return what was done; empty without a record
+   * Rewrites a key's value file from its history file. If the value file was edited, a copy is kept.
+   * @return what was done; empty if there is no history file
    */
   public Optional<UpdateResult> restore(Key key) throws InterruptedException {
     lock.acquire();
@@ -655,15 +688,16 @@ public final class ConfigStore {
     return files.confDir();
   }
 
-  /** Returns how many keys this node can keep. */
+  /**
+   * Returns the limit on the number of keys on this node.
+   */
   public KeyLimit limit() {
     return limit;
   }
 
   /**
-   * Moves deletions of a product to the archive, because other nodes have done so.
-   *
-   * @param names the keys; those that are not deleted stay
+   * Moves tombstones of a product to the archive, because other nodes have archived them.
+   * @param names the keys; those that are not deleted are skipped
    */
   public void archive(String product, Collection<String> names) throws InterruptedException {
     files.checkProduct(product);
@@ -683,7 +717,9 @@ public final class ConfigStore {
     }
   }
 
-  /** Returns whether deletions were archived: this node does not list them any more. */
+  /**
+   * Returns whether any tombstones have been archived, so that this node does not list them.
+   */
   public boolean archivesDeletions() {
     return files.archive().isUsed();
   }
@@ -692,11 +728,13 @@ public final class ConfigStore {
     return files;
   }
 
-  /** Returns the state of a key whose directories are checked. */
+  /**
+   * Returns the state of a key. The caller must have checked the product's directories.
+   */
   KeyState look(Key key) throws InterruptedException {
     try {
       KeyState state = shown(key, files.readRecord(key)).state();
-      // Anything else may be an update that is being written.
+      // Any other state may be an update in progress, and is examined under the lock.
       boolean isManaged = state.newest().isPresent() || state.drift().equals(BEHIND);
       if ((state.lent().isPresent() || isManaged)
           ? state.drift().isEmpty()
@@ -714,7 +752,7 @@ public final class ConfigStore {
                 .formatted(files.confDir().toAbsolutePath().normalize()));
         return new KeyState(Optional.empty(), Optional.of(Drift.UNREADABLE));
       }
-      if (e.isDenied()) { // The lock may belong to the same other user.
+      if (e.isDenied()) { // Do not take the lock, which may belong to the same other user.
         Path confDir = files.confDir().toAbsolutePath().normalize();
         report(
             key,
@@ -758,7 +796,9 @@ public final class ConfigStore {
 
   // The following methods need the lock.
 
-  /** Reads a key. A record that cannot be read is renamed and reported, and counts as missing. */
+  /**
+   * Reads a key. A history file that cannot be read is renamed, reported and treated as missing.
+   */
   StoredKey read(Key key) {
     Optional<KeyHistoryFile> record = Optional.empty();
     try {
@@ -780,7 +820,9 @@ public final class ConfigStore {
     return stored(key, record);
   }
 
-  /** The same without a look for a lent version if the file shows the published one. */
+  /**
+   * Reads a key's value file, and looks for a staged version only if the file does not contain the published version.
+   */
   private StoredKey shown(Key key, Optional<KeyHistoryFile> record) {
     VisibleFile file = files.readFile(key);
     boolean isPublished =
@@ -796,10 +838,9 @@ public final class ConfigStore {
   }
 
   /**
-   * Undoes edits of a file, and keeps a copy of it.
-   *
-   * @param next the version that replaces it, for the message
-   * @return a message; empty if nobody edited the file
+   * Reverts edits to a value file and keeps a copy of the edited file.
+   * @param next the version that replaces the file, for the message
+   * @return a message; empty if the file was not edited
    */
   Optional<String> restoreEdited(Key key, StoredKey stored, Version next) {
     if (!stored.isEdited()) {
@@ -815,7 +856,9 @@ public final class ConfigStore {
                 files.name(files.file(key)), " was edited", next, files.name(files.edited(key))));
   }
 
-  /** Completes an update that a crash interrupted: makes the file what the record says. */
+  /**
+   * Completes an update that a crash interrupted, by writing the value file from the history file.
+   */
   KeyState complete(Key key, StoredKey stored) {
     KeyState state = stored.state();
     if (!state.drift().equals(BEHIND)) {
@@ -838,8 +881,7 @@ public final class ConfigStore {
   }
 
   /**
-   * Writes or removes the file by the lent version or the record. Returns false if the content
-   * cannot be read.
+   * Writes or removes the value file according to the staged version or the history file. Returns false if the content cannot be read.
    */
   boolean writeFile(Key key, StoredKey stored) {
     Version version = stored.shown();

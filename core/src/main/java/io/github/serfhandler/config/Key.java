@@ -5,10 +5,9 @@ import io.github.serfhandler.client.SafeText;
 import java.nio.file.Path;
 
 /**
- * Names one piece of configuration. Immutable. Its text is {@code PRODUCT/NAME}.
- *
- * @param product the product that it belongs to, a legal name
- * @param name the key within the product, a legal name
+ * The name of a configuration value, written {@code PRODUCT/NAME}. Immutable.
+ * @param product the product that the key belongs to, a legal name
+ * @param name the key's name within the product, a legal name
  */
 public record Key(String product, String name) implements Comparable<Key>, KeySelector {
   public Key {
@@ -25,7 +24,9 @@ public record Key(String product, String name) implements Comparable<Key>, KeySe
     return new Key(text.substring(0, slash), text.substring(slash + 1));
   }
 
-  /** Returns the name if it is legal. */
+  /**
+   * Returns the name if it is legal, and otherwise throws {@link RejectedException}.
+   */
   public static String requireName(String what, String name) {
     try {
       return NameRules.requireLegal(what, name);

@@ -20,30 +20,32 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The record of a key. Immutable.
- *
- * <p>The first line of the file is a JSON object that lists the versions. One line for each content
- * follows, see {@link JsonObject#line}; that of a deletion is empty.
- *
- * @param entries the versions, the newest first; at least one
+ * The history file of a key, with its recent versions and their contents. Immutable.
+ * <p>The first line of the file is a JSON object that lists the versions. One line per content follows (see {@link JsonObject#line}); the line for a deletion is empty.
+ * @param entries the versions, newest first; at least one
  * @param contents the content of each version
- * @param access mode and owner of the file before the newest version, for the case that it is
- *     missing, see {@link FileStore#access}; empty if there was none
+ * @param access the mode and owner that the value file had before the newest version, used if that file is missing (see {@link FileStore#access}); empty if there was no file
  */
 record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access) {
-  /** Maximum length of the older contents together. */
+  /**
+   * Maximum total length of the older contents.
+   */
   static final int MAX_HISTORY_BYTES = 1024 * 1024;
 
   static final int MAX_ORIGIN = 128;
 
   private static final long FORMAT = 1;
 
-  /** Length of the first line with 101 versions and the longest origins. */
+  /**
+   * Maximum length of the first line, sufficient for 101 versions with the longest origins.
+   */
   private static final int MAX_LINE = 256 * 1024;
 
   private static final int MAX_BYTES = MAX_LINE + Update.MAX_FILE_BYTES + MAX_HISTORY_BYTES + 1024;
 
-  /** A record is not as this program writes it. The message is the reason, without contents. */
+  /**
+   * Thrown if a history file is corrupt. The message gives the reason and contains no configuration values.
+   */
   static final class BrokenException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -52,7 +54,9 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     }
   }
 
-  /** A record has a format that only later versions of this program know. */
+  /**
+   * Thrown if a history file has a format that only later releases support.
+   */
   static final class NewerFormatException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -61,23 +65,26 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     }
   }
 
-  /** Returns the record of a first version. */
+  /**
+   * Returns a history with a single version.
+   */
   static KeyHistoryFile of(Entry entry, byte[] content) {
     return new KeyHistoryFile(List.of(entry), List.of(content), "");
   }
 
-  /** Returns this record with the mode and owner of a file, unless that is missing. */
+  /**
+   * Returns a copy with the value file's mode and owner, or this object if {@code present} is empty.
+   */
   KeyHistoryFile withAccess(String present) {
     return present.isEmpty() ? this : new KeyHistoryFile(entries, contents, present);
   }
 
   /**
-   * Reads a record; empty if there is none.
-   *
-   * @throws StoreException if it cannot be read, or is of a newer version of this program
+   * Reads a history file; empty if it does not exist.
+   * @throws StoreException if the file cannot be read or was written by a newer release
    */
   static Optional<KeyHistoryFile> read(FileStore store, Path file) throws BrokenException {
-    // Never opens anything else: opening a pipe waits for its other end.
+    // Only regular files are opened, because opening a named pipe would block.
     if (Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
       Optional<Part> part = store.readStart(file, MAX_BYTES);
       try {
@@ -128,7 +135,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
         }
         entries.add(entry);
         int start = end + 1;
-        end = start + entry.size(); // At most 1 MiB beyond the bytes.
+        end = start + entry.size(); // No overflow: the end is at most 1 MiB beyond the data.
         if (end >= bytes.length) {
           throw new BrokenException("it is shorter than its first line says");
         }
@@ -172,7 +179,9 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     return entries.get(0);
   }
 
-  /** Returns the index of a version; -1 if it is not in the record. */
+  /**
+   * Returns the index of a version; -1 if it is not in the history.
+   */
   int indexOf(Version version) {
     for (int i = 0; i < entries.size(); i++) {
       if (entries.get(i).version().equals(version)) {
@@ -184,8 +193,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
 
   /**
    * Returns the content of a version.
-   *
-   * @throws BrokenException if its hash is not the one in the first line
+   * @throws BrokenException if its hash does not match the one in the first line
    */
   JsonObject content(int index) throws BrokenException {
     try {
@@ -200,9 +208,8 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
   }
 
   /**
-   * Checks all contents.
-   *
-   * @throws RejectedException if the newest one cannot become a file
+   * Verifies all contents.
+   * @throws RejectedException if the newest content cannot be written as a value file
    */
   void check(Key key) throws BrokenException {
     for (int i = entries.size() - 1; i >= 0; i--) {
@@ -217,9 +224,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
   }
 
   /**
-   * Returns this record with a newer version and at most so many older ones. A version with the
-   * same content replaces the newest one, so that repeating it does not push the others out. So
-   * does the same version in another order.
+   * Returns a copy with a newer version and at most {@code history} older ones. A version with the same content replaces the newest entry, so that republishing a value does not push the others out. The same version with a different field order also replaces it.
    */
   KeyHistoryFile with(Entry newest, byte[] content, int history) {
     List<Entry> keptEntries = new ArrayList<>();
@@ -242,7 +247,9 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     return new KeyHistoryFile(List.copyOf(keptEntries), keptContents, access);
   }
 
-  /** Returns the length of all contents together. */
+  /**
+   * Returns the total length of all contents.
+   */
   int contentBytes() {
     int bytes = 0;
     for (byte[] content : contents) {
@@ -289,7 +296,9 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     return out.toByteArray();
   }
 
-  /** Returns an origin as a record stores it: one short line of printable characters. */
+  /**
+   * Normalizes an origin for the history file to one short line of printable characters.
+   */
   static String origin(String text) {
     return SafeText.replace(text.substring(0, Math.min(text.length(), MAX_ORIGIN)), '?');
   }

@@ -8,15 +8,17 @@ import java.util.OptionalInt;
 import java.util.function.Consumer;
 
 /**
- * How many keys this node can keep, deleted ones included. Before there are too many, the user is
- * told, and the oldest deletions go to the archive. {@link #add} and {@link #recount} need the lock
- * of {@link ConfigStore}.
+ * Enforces the limit on the number of keys on this node, including deleted keys. As the limit approaches, the user is warned and the oldest tombstones are archived. {@link #add} and {@link #recount} need the lock of {@link ConfigStore}.
  */
 public final class KeyLimit {
-  /** The limit of a process that keeps no key in memory. */
+  /**
+   * The limit for a process that keeps no per-key state in memory.
+   */
   public static final int MAX = 100_000;
 
-  /** What an agent with the HTTP API that follows a directory needs for each key. */
+  /**
+   * The memory per key of a daemon that serves the HTTP API and syncs from a directory.
+   */
   private static final int BYTES_PER_KEY = 3200;
 
   private static final String REMEDY =
@@ -28,10 +30,14 @@ public final class KeyLimit {
   private volatile int max;
   private volatile boolean toldOfMemory;
 
-  /** Number of records; -1 if unknown. */
+  /**
+   * The number of history files; -1 if unknown.
+   */
   private int keys = -1;
 
-  /** With this number of records, deletions are archived or the user is told. */
+  /**
+   * The number of history files at which to check again whether to archive tombstones or warn the user.
+   */
   private int keysAtCheck;
 
   KeyLimit(ConfigFiles files, int max, Consumer<String> notices) {
@@ -41,15 +47,16 @@ public final class KeyLimit {
   }
 
   /**
-   * Returns for how many keys the memory of this process is enough: at least 10,000 with 64 MB, of
-   * which Java counts some 62.
+   * Returns how many keys fit into this process's heap: at least 10,000 with a 64 MB heap, of which Java reports about 62 MB as usable.
    */
   public static int inMemory() {
     long keys = Runtime.getRuntime().maxMemory() / 2 / BYTES_PER_KEY;
     return (int) Math.min(MAX, Math.max(100, keys / 100 * 100));
   }
 
-  /** To be called by what keeps something in memory for each key. */
+  /**
+   * Lowers the limit to what fits into the heap. Must be called by any component that keeps per-key state in memory.
+   */
   void keepInMemory() {
     max = Math.min(max, inMemory());
   }
@@ -59,7 +66,9 @@ public final class KeyLimit {
     return max;
   }
 
-  /** Tells the user, once, if there are more keys than this process has memory for. */
+  /**
+   * Warns the user, once, if there are more keys than this process has memory for.
+   */
   void checkMemory(int found) {
     if (found > max && !toldOfMemory) {
       toldOfMemory = true;
@@ -67,7 +76,9 @@ public final class KeyLimit {
     }
   }
 
-  /** Returns a warning if this node can hardly take new keys. */
+  /**
+   * Returns a warning if this node is close to its key limit.
+   */
   public Optional<String> warning() {
     OptionalInt last = files.readMaxKeys();
     return last.isEmpty()
@@ -75,17 +86,17 @@ public final class KeyLimit {
         : notice(files.countRecords() - files.deletions().size(), last.getAsInt());
   }
 
-  /** Counts the records again before the next key comes. */
+  /**
+   * Forces a recount of the history files before the next key is added.
+   */
   void recount() {
     keys = -1;
   }
 
   /**
    * Counts a new key.
-   *
-   * @param transaction committed before the records on the disk are counted
-   * @throws RejectedException if there are too many; other processes create records, too, so the
-   *     limit is not exact
+   * @param transaction committed before the history files on disk are counted
+   * @throws RejectedException if there are too many keys. Other processes also create history files, so the limit is approximate
    */
   void add(Key key, UpdateTransaction transaction) {
     if (keys < 0 || keys >= Math.min(keysAtCheck, max)) {
@@ -101,8 +112,7 @@ public final class KeyLimit {
   }
 
   /**
-   * Counts the records. If there are too many, the oldest deletions go to the archive. If most
-   * records are of keys that exist, that will not help for long, so the user is told.
+   * Counts the history files and archives the oldest tombstones if there are too many. If most keys are live, archiving will not help for long, so the user is warned.
    */
   private void makeRoom() {
     keys = files.countRecords();
@@ -112,7 +122,8 @@ public final class KeyLimit {
     }
     files.writeMaxKeys(max);
     List<Deletion> deletions = files.deletions();
-    if (keys - deletions.size() < max) { // Otherwise the new key is rejected with the reason.
+    // At the limit, no warning is needed: the new key is rejected with the reason.
+    if (keys - deletions.size() < max) {
       notice(keys - deletions.size(), max).ifPresent(notices);
     }
     int surplus = keys - Math.min(max - 1, max - max / 10);
@@ -127,7 +138,9 @@ public final class KeyLimit {
     }
   }
 
-  /** Returns the number of keys at which the user is told that there are many. */
+  /**
+   * Returns the number of keys at which the user is warned.
+   */
   private static int near(int max) {
     return max - max / 5;
   }

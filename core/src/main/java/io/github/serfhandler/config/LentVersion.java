@@ -3,13 +3,12 @@ package io.github.serfhandler.config;
 import java.util.Set;
 
 /**
- * A version that this node uses before it is published, or has given back. Immutable.
- *
- * @param turn the turn in which the node got it, from 1; 0 if it has given the version back
- * @param position the place of the node in the order of the turns
- * @param from the node where somebody publishes it
- * @param fault why this content must not be tried again unless somebody demands it; empty if it may
- * @param brokenBefore what did not work on this node before it got the version
+ * A staged version: one that this node uses during a rolling update before it is published, or has rolled back. Immutable.
+ * @param turn the batch in which the node staged the version, starting at 1; 0 if it has rolled the version back
+ * @param position the node's position in the update order
+ * @param from the publishing node
+ * @param fault why this content must not be retried automatically; empty if it may be retried
+ * @param brokenBefore what was already unhealthy on this node before the version was staged
  */
 public record LentVersion(
     Version version,
@@ -22,22 +21,30 @@ public record LentVersion(
     brokenBefore = Set.copyOf(brokenBefore);
   }
 
-  /** Creates one that is in use. */
+  /**
+   * Creates a staged version with no fault and no pre-existing failures.
+   */
   public LentVersion(Version version, int turn, String position, String from) {
     this(version, turn, position, from, "", Set.of());
   }
 
-  /** Returns this version with what did not work before it. */
+  /**
+   * Returns a copy with the failures that existed before the version was staged.
+   */
   public LentVersion after(Set<String> broken) {
     return new LentVersion(version, turn, position, from, fault, broken);
   }
 
-  /** Returns whether the node has given it back, and never takes it again. */
+  /**
+   * Returns whether the node has rolled the version back and will never stage it again.
+   */
   public boolean isReturned() {
     return turn == 0;
   }
 
-  /** Returns this version after the node has given it back. */
+  /**
+   * Returns a copy that is marked as rolled back, with the given fault.
+   */
   public LentVersion returned(String why) {
     return new LentVersion(version, 0, position, from, why, brokenBefore);
   }

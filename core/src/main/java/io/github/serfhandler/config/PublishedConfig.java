@@ -29,9 +29,8 @@ public final class PublishedConfig {
   private final Map<String, List<String>> listed = new ConcurrentHashMap<>();
 
   /**
-   * Reads from configuration directories.
-   *
-   * @param directories the first one that has a key counts
+   * Creates a reader for the given configuration directories.
+   * @param directories the directories to search; the first one that has a key takes precedence
    */
   public PublishedConfig(List<Path> directories, FileStore store) {
     for (Path directory : directories) {
@@ -39,12 +38,16 @@ public final class PublishedConfig {
     }
   }
 
-  /** Returns one without any configuration. */
+  /**
+   * Returns a reader that has no configuration.
+   */
   public static PublishedConfig none() {
     return new PublishedConfig(List.of(), new FileStore(Clock.systemUTC(), notice -> {}));
   }
 
-  /** Begins a new reading, which {@link #isCurrent} is about. */
+  /**
+   * Starts a new rendering pass. {@link #isCurrent} refers to the files that are read from now on.
+   */
   public void begin() {
     read.clear();
     used.clear();
@@ -79,8 +82,7 @@ public final class PublishedConfig {
   }
 
   /**
-   * Returns a content in the order in which it was published, or is tried before. One of an earlier
-   * version of this program stays sorted: so an update of this program changes no rendered file.
+   * Returns a content with its fields in the published or staged order. Content that an earlier release stored stays sorted, so that upgrading serf-handler changes no rendered file.
    */
   private static JsonObject inOrder(JsonObject content, ConfigFiles files, Key key) {
     if (content.order().isEmpty()) {
@@ -113,7 +115,9 @@ public final class PublishedConfig {
     return false;
   }
 
-  /** Returns the names of the keys of a product, sorted; without the metadata of services. */
+  /**
+   * Returns the sorted names of a product's keys, excluding service metadata.
+   */
   public List<String> keys(String product) {
     if (!NameRules.isLegal(product)) {
       return List.of();
@@ -134,8 +138,7 @@ public final class PublishedConfig {
   }
 
   /**
-   * Returns the keys that the current reading has asked for, as {@code PRODUCT/KEY}; {@code
-   * PRODUCT/*} if a new key would change it.
+   * Returns the keys that the current pass has requested, as {@code PRODUCT/KEY}. Includes {@code PRODUCT/*} if a new key would change the result of the pass.
    */
   public Set<String> used() {
     return Set.copyOf(used);
@@ -154,7 +157,7 @@ public final class PublishedConfig {
           return false;
         }
       } catch (StoreException e) {
-        return false; // The next reading reports it.
+        return false; // The next pass reports the error.
       }
     }
     return true;

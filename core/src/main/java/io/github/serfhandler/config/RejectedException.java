@@ -1,16 +1,16 @@
 package io.github.serfhandler.config;
 
 /**
- * This node does not accept an update, and nothing was changed. A retry does not help: fix the
- * message, or what is in the place of the file. The message is one line and contains nothing of the
- * configuration except product and key.
+ * Thrown if this node rejects an update; nothing was changed. A retry does not help until the message is corrected or whatever occupies the file's path is removed. The exception message is one line and contains no configuration data other than product and key.
  */
 public final class RejectedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** Creates one with the reason. */
+  /**
+   * Creates an exception with the given reason.
+   */
   public RejectedException(String reason) {
-    // Without a stack trace: any member of the cluster can cause many of these.
+    // No stack trace, because any member of the cluster can trigger many of these exceptions.
     super(reason, null, false, false);
   }
 

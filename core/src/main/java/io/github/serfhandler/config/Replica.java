@@ -29,9 +29,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's copy of the configuration as the cluster sees it: checks updates, stores them,
- * notifies listeners and reports the status. Thread-safe. A validator may run a program, so
- * applying an update can take as long as that.
+ * This node's replica of the cluster's configuration. It verifies and stores updates, notifies listeners and reports its status. Thread-safe. A validator may run an external program, so applying an update can take as long as that program.
  */
 public final class Replica {
   private static final int DIGEST_DIGITS = 16;
@@ -42,108 +40,121 @@ public final class Replica {
   private static final Optional<Drift> UNREADABLE = Optional.of(Drift.UNREADABLE);
 
   /**
-   * Receives the events of a replica, on the thread that caused them and on several at once. It
-   * must not throw, nor block in a resident process.
+   * Receives the events of a replica. Methods are called on the thread that caused the event, possibly concurrently. They must not throw, and in the daemon they must not block.
    */
   public interface Listener {
-    /** A trusted update of the key was on the network, whether it was applied or not. */
+    /**
+     * Called when a trusted update of the key was seen on the network, whether or not it was applied.
+     */
     default void received(Key key, Version version) {}
 
     /**
-     * The file of the key has this version now, or is removed. Also called when the change was
-     * found in the files, so it can come twice.
+     * Called when the key's file has been written with this version or removed. Also called when the change is detected on disk, so the same change may be reported twice.
      */
     default void changed(Key key, Version version) {}
 
     /**
-     * As above, for a listener that has to know the order of the members.
-     *
-     * @param order as {@link Update#order} returns it
+     * Like {@link #changed(Key, Version)}, for listeners that need the order of the JSON fields.
+     * @param order the field order, as {@link Update#order} returns it
      */
     default void changed(Key key, Version version, String order) {
       changed(key, version);
     }
 
-    /** A newer version has the content that the file had before; otherwise as {@link #changed}. */
+    /**
+     * Called instead of {@link #changed} when a newer version has the same content that the file already had.
+     */
     default void renewed(Key key, Version version) {
       changed(key, version);
     }
 
-    /** Somebody has edited the file. When that is undone, {@link #changed} tells it. */
+    /**
+     * Called when the key's file has been edited. {@link #changed} is called when the edit is reverted.
+     */
     default void edited(Key key) {}
 
-    /** This node does not have the key any more, for example because it has left the product. */
+    /**
+     * Called when the key has been removed from this node, for example because the node has left the product.
+     */
     default void removed(Key key) {}
 
-    /** The validator rejected a newer version, for a reason without configuration. */
+    /**
+     * Called when the validator has rejected a newer version. The reason contains no configuration values.
+     */
     default void rejected(Key key, Version version, String reason) {}
 
     /**
-     * A trusted, newer version exists whose content is too long for gossip.
-     *
-     * @return whether this listener fetches it
+     * Called when a trusted newer version exists whose content is too long for gossip.
+     * @return whether this listener fetches the content
      */
     default boolean announced(Announcement announcement) {
       return false;
     }
 
     /**
-     * A node offers a trusted version before it is published, and its content is too long for a
-     * message.
-     *
-     * @param holder the node
-     * @param problem receives why it cannot be fetched
-     * @return whether this listener fetches it into {@link ConfigStore#offer}
+     * Called when a node offers a trusted, unpublished version whose content is too long for a message.
+     * @param holder the node that has the content
+     * @param problem receives the reason if the content cannot be fetched
+     * @return whether this listener fetches the content into {@link ConfigStore#offer}
      */
     default boolean offered(Key key, Version version, String holder, Consumer<String> problem) {
       return false;
     }
 
-    /** {@link Replica#keep} has added a product. */
+    /**
+     * Called when {@link Replica#keep} has added a product.
+     */
     default void productAdded() {}
 
-    /** Another node sent what it has. */
+    /**
+     * Called when another node has sent a digest of its configuration.
+     */
     default void digestReceived(byte[] payload) {}
   }
 
-  /** What this node does after a change: files show it, programs reload them, commands run. */
+  /**
+   * The effects of a change on this node: rendered files, program reloads and commands.
+   */
   @FunctionalInterface
   public interface Effects {
     /**
-     * Waits until all effects of the last change of a key are done.
-     *
-     * @param timeout the longest time to wait
-     * @return what is not done and why, in one line without configuration; empty if all is done
+     * Waits until all effects of the last change of a key have completed.
+     * @param timeout the maximum time to wait
+     * @return one line, without configuration values, that says what is incomplete and why; empty if all effects have completed
      */
     String await(Key key, Duration timeout) throws InterruptedException;
 
     /**
-     * Returns whether an effect needs more than time, because it has failed. Otherwise a program
-     * restarts, or this node waits for its turn.
+     * Returns whether an incomplete effect has failed, rather than merely being delayed because a program is restarting or this node is waiting for its time slot.
      */
     default boolean isStuck(Key key) {
       return true;
     }
 
-    /** Returns what follows a change of a key, in one line without configuration. */
+    /**
+     * Describes the effects that a change of a key would have, in one line without configuration values.
+     */
     default String describe(Key key) {
       return "not known: no serf-handler agent runs there";
     }
   }
 
-  /** Answers the messages about versions that are lent to some nodes before they are published. */
+  /**
+   * Handles the messages of rolling updates, which stage a version on some nodes before it is published.
+   */
   @FunctionalInterface
   public interface Turns {
     /**
-     * Takes a message, and does what it says.
-     *
+     * Processes a rolling update message.
      * @param self the name of this node
-     * @return the answer; empty for none
-     * @throws RejectedException if the message is not valid
+     * @return the response; empty for no response
+     * @throws RejectedException if the message is invalid
      */
     byte[] answer(byte[] payload, String self) throws InterruptedException;
 
-    /** Returns which versions are on their way to the nodes. Does not wait. */
+    /**
+     * Returns the rolling updates in progress. Does not block.
+     */
     default List<RolloutProgress> progress() {
       return List.of();
     }
@@ -160,25 +171,24 @@ public final class Replica {
   private volatile Turns turns = (payload, self) -> new byte[0];
 
   /**
-   * The newest version of each key that the validator rejected or this process cannot fetch; the
-   * oldest are forgotten.
+   * The newest version of each key that the validator rejected or that this process cannot fetch. The oldest entries are evicted.
    */
   @GuardedBy("rejected")
   private final Map<Key, Rejection> rejected = new LinkedHashMap<>();
 
   /**
-   * The last version without a valid signature. Any member can send one, so it neither replaces
-   * another rejection, nor counts for the state of a product.
+   * The last version that lacked a valid signature. Any member can send one, so it neither replaces another rejection nor affects the status of a product.
    */
   private volatile Map.@Nullable Entry<Key, Rejection> distrusted;
 
   /**
-   * A version that this node does not have.
-   *
-   * @param isFinal whether it rejects it; otherwise it tries again to fetch it
+   * A newer version that this node has rejected or failed to obtain.
+   * @param isFinal whether the node rejects the version; otherwise it retries fetching it
    */
   public record Rejection(long number, String reason, boolean isFinal) {
-    /** Returns whether the stored version, if there is one, is an older one. */
+    /**
+     * Returns whether this version is newer than the stored one, or no version is stored.
+     */
     public boolean isNewerThan(Optional<Version> version) {
       return version.isEmpty() || number > version.get().number();
     }
@@ -191,34 +201,44 @@ public final class Replica {
     this.validator = validator;
   }
 
-  /** Sets who knows the effects of a change. */
+  /**
+   * Sets the component that tracks the effects of changes.
+   */
   public void effects(Effects known) {
     effects = known;
   }
 
   /**
-   * Sets who answers the messages about lent versions; without it, this node does not take part.
+   * Sets the handler for rolling update messages. Without one, this node does not take part in rolling updates.
    */
   public void turns(Turns member) {
     turns = member;
   }
 
-  /** Answers a message about a lent version, as {@link Turns#answer}. */
+  /**
+   * Returns the response to a rolling update message; see {@link Turns#answer}.
+   */
   public byte[] turn(byte[] payload, String self) throws InterruptedException {
     return turns.answer(payload, self);
   }
 
-  /** Returns which versions are on their way to the nodes, as {@link Turns#progress}. */
+  /**
+   * Returns the rolling updates in progress; see {@link Turns#progress}.
+   */
   public List<RolloutProgress> progress() {
     return turns.progress();
   }
 
-  /** Returns which effects of the last change of a key are not done, as {@link Effects#await}. */
+  /**
+   * Returns which effects of the last change of a key are incomplete; see {@link Effects#await}.
+   */
   public String pending(Key key, Duration timeout) throws InterruptedException {
     return effects.await(key, timeout);
   }
 
-  /** Returns the files. */
+  /**
+   * Returns the underlying store.
+   */
   public ConfigStore store() {
     return store;
   }
@@ -242,7 +262,9 @@ public final class Replica {
     index = refreshed;
   }
 
-  /** Keeps a product here, whether this node is subscribed to it or not. */
+  /**
+   * Makes this node store a product even if it does not subscribe to it.
+   */
   public void keep(String product) {
     if (kept.add(product)) {
       for (Listener listener : listeners) {
@@ -251,7 +273,9 @@ public final class Replica {
     }
   }
 
-  /** Sets the products that this node compares with others, and takes updates of. */
+  /**
+   * Sets the products that this node compares with other nodes and accepts updates for.
+   */
   public void share(Set<String> products) {
     shared = Set.copyOf(products);
   }
@@ -261,12 +285,16 @@ public final class Replica {
     return shared;
   }
 
-  /** Returns whether this node takes updates of a product although it may not belong to it. */
+  /**
+   * Returns whether this node accepts updates for a product even if it does not subscribe to it.
+   */
   public boolean keeps(String product) {
     return kept.contains(product) || shared.contains(product);
   }
 
-  /** Returns these products and those that are kept. */
+  /**
+   * Returns the given products plus those added with {@link #keep}.
+   */
   public Set<String> withKept(Set<String> products) {
     if (kept.isEmpty()) {
       return products;
@@ -278,16 +306,17 @@ public final class Replica {
 
   /**
    * Applies an update if it is newer than the stored version.
-   *
-   * @param origin how it came here, for the history, as {@code event}
-   * @throws RejectedException if it is not trusted, or the validator or the store rejects it
+   * @param origin how the update arrived, for the history, such as {@code event}
+   * @throws RejectedException if the update is not trusted, or the validator or the store rejects it
    * @throws StoreException if a file cannot be written
    */
   public UpdateResult apply(Update update, String origin) throws InterruptedException {
     return apply(update, origin, false);
   }
 
-  /** As {@link #apply} for an update that was on the network. */
+  /**
+   * Applies an update that arrived over the network, like {@link #apply}, and tells the listeners that it was received.
+   */
   public UpdateResult received(Update update, String origin) throws InterruptedException {
     return apply(update, origin, true);
   }
@@ -307,9 +336,8 @@ public final class Replica {
   }
 
   /**
-   * Applies many updates. One that fails does not stop the others.
-   *
-   * @return the results; the notice of an error is its reason
+   * Applies several updates. A failed update does not stop the others.
+   * @return the results; for an error, the notice is the reason
    */
   public Map<Update, UpdateResult> applyAll(List<Update> updates, String origin)
       throws InterruptedException {
@@ -330,7 +358,7 @@ public final class Replica {
           results.put(checked.get(i), stored.get(i));
           applied(checked.get(i), stored.get(i));
         }
-      } catch (StoreException e) { // The lock.
+      } catch (StoreException e) { // The lock could not be acquired.
         checked.forEach(update -> results.put(update, UpdateResult.error(update, e)));
       }
     }
@@ -338,14 +366,15 @@ public final class Replica {
   }
 
   /**
-   * Returns the last version that was not accepted because of its signature. Any member can send
-   * one; another object means that it has come again.
+   * Returns the last version that was rejected because of its signature. Any member can send such a version. Each occurrence yields a new object, so identity shows whether it was received again.
    */
   public Optional<Map.Entry<Key, Rejection>> distrusted() {
     return Optional.ofNullable(distrusted);
   }
 
-  /** Returns who signed a version, as {@link Trust#check}. */
+  /**
+   * Verifies a version's signature and returns the signer; see {@link Trust#check}.
+   */
   private Optional<String> signer(Key key, Version version, Optional<String> signature) {
     try {
       return trust.check(key, version, signature);
@@ -355,7 +384,9 @@ public final class Replica {
     }
   }
 
-  /** Checks an update and returns its origin with the name of who signed it. */
+  /**
+   * Verifies and validates an update, and returns its origin with the signer's name appended.
+   */
   private String check(Update update, String origin, boolean wasOnNetwork)
       throws InterruptedException {
     Key key = update.key();
@@ -385,8 +416,7 @@ public final class Replica {
   }
 
   /**
-   * Returns the newest versions that this node has rejected or cannot get. Another process may have
-   * stored them, or newer ones, meanwhile.
+   * Returns the newest versions that this node has rejected or cannot obtain. Another process may have stored them, or newer versions, in the meantime.
    */
   public Map<Key, Rejection> rejections() {
     synchronized (rejected) {
@@ -431,7 +461,9 @@ public final class Replica {
     }
   }
 
-  /** Notifies the listeners that a newer version has the content of the one before. */
+  /**
+   * Notifies the listeners that a newer version has the same content as the previous one.
+   */
   public void renewed(Key key, Version version) {
     for (Listener listener : listeners) {
       listener.renewed(key, version);
@@ -449,40 +481,49 @@ public final class Replica {
     }
   }
 
-  /** Notifies the listeners that somebody has edited the file of a key. */
+  /**
+   * Notifies the listeners that a key's file has been edited.
+   */
   public void edited(Key key) {
     for (Listener listener : listeners) {
       listener.edited(key);
     }
   }
 
-  /** Notifies the listeners that the key is gone, without a version that deletes it. */
+  /**
+   * Notifies the listeners that a key was removed without a tombstone.
+   */
   public void removed(Key key) {
     for (Listener listener : listeners) {
       listener.removed(key);
     }
   }
 
-  /** Checks the signature of a version that is lent, see {@link Trust#checkTurn}. */
+  /**
+   * Verifies the signature of a rolling update message; see {@link Trust#checkTurn}.
+   */
   public void checkTurn(Key key, Version version, String turn, Optional<String> signature) {
     trust.checkTurn(key, version, turn, signature);
   }
 
-  /** Returns whether changes of a key should be published in turns, see {@link UpdateValidator}. */
+  /**
+   * Returns whether changes of a key should use a rolling update; see {@link UpdateValidator}.
+   */
   public boolean requiresTurns(Key key) {
     return validator.requiresTurns(key);
   }
 
-  /** Returns why this node does not accept an update, without its content; empty if it does. */
+  /**
+   * Returns why this node rejects an update, without quoting its content; empty if it accepts the update.
+   */
   public Optional<String> rejection(Update update) throws InterruptedException {
     return validator.rejection(update);
   }
 
   /**
-   * Returns what an update would do. Runs the checks of the rules, and changes nothing.
-   *
-   * @param signature over {@link Preview#SIGNED_TEXT}
-   * @param update empty if there is no content to check
+   * Returns what an update would do. Runs the rules' validation commands but changes nothing.
+   * @param signature the signature over {@link Preview#SIGNED_TEXT}
+   * @param update the update; empty if there is no content to validate
    */
   public Preview preview(
       Key key, Version version, Optional<String> signature, Optional<Update> update)
@@ -498,10 +539,12 @@ public final class Replica {
         : new Preview("", effects.describe(key));
   }
 
-  /** Uses a version before it is published, as {@link ConfigStore#lend}. */
+  /**
+   * Stages a version before it is published and notifies the listeners; see {@link ConfigStore#lend}.
+   */
   public void lend(Update received, LentVersion lent) throws InterruptedException {
     Key key = received.key();
-    // No signature covers the order.
+    // The signature does not cover the field order.
     Update update = trust.requiresSignature() ? received.sorted() : received;
     Optional<Version> before = store.state(key).shown();
     String order = store.file(key).order();
@@ -516,15 +559,16 @@ public final class Replica {
   }
 
   /**
-   * Uses the published version again. If that fails, call this again.
-   *
+   * Rolls back from the staged version to the published version. If this fails, call it again.
    * @param fault see {@link LentVersion}
    */
   public void giveBack(Key key, String fault) throws InterruptedException {
     String order = store.file(key).order();
-    boolean unused = store.giveBack(key, fault); // False, too, if the last call has done a part.
+    // The result is ignored: it is also false if an earlier call completed only part of the rollback.
+    boolean unused = store.giveBack(key, fault);
     Optional<LentVersion> returned = store.lent(key);
-    if (returned.isPresent()) { // Otherwise a newer version is published by now.
+    // If it is absent, a newer version has been published in the meantime.
+    if (returned.isPresent()) {
       Version lent = returned.get().version();
       Version now = store.state(key).version().orElse(Version.ofDeletion(lent.number()));
       String orderNow = store.file(key).order();
@@ -536,13 +580,17 @@ public final class Replica {
     }
   }
 
-  /** Returns whether a version is newer than the one in the record. */
+  /**
+   * Returns whether a version is newer than the newest one in the history file.
+   */
   public boolean isNewer(Key key, Version version) throws InterruptedException {
     List<Entry> history = store.history(key);
     return history.isEmpty() || version.isNewerThan(history.get(0).version());
   }
 
-  /** Returns whether this node would accept the version in the record now; true without one. */
+  /**
+   * Returns whether the newest stored version passes the current signature check; true if there is no history file.
+   */
   public boolean isAccepted(Key key) throws InterruptedException {
     List<Entry> history = store.history(key);
     if (history.isEmpty()) {
@@ -557,7 +605,9 @@ public final class Replica {
     }
   }
 
-  /** Returns the newest version of a key to send it to others; empty without a record. */
+  /**
+   * Returns the newest version of a key for sending to other nodes; empty if there is no history file.
+   */
   public Optional<Update> newest(Key key) throws InterruptedException {
     List<Entry> history = store.history(key);
     if (history.isEmpty()) {
@@ -566,14 +616,16 @@ public final class Replica {
     Version version = history.get(0).version();
     Optional<JsonObject> content = store.content(key, version);
     return content.isEmpty() && !version.deleted()
-        ? Optional.empty() // Replaced or set aside meanwhile.
+        ? Optional.empty() // The history file was replaced or set aside in the meantime.
         : Optional.of(
             Update.of(key, version.number(), content)
                 .withSignature(history.get(0).signature())
                 .with(history.get(0).authorship()));
   }
 
-  /** Passes on what another node has; the listeners check the payload. */
+  /**
+   * Passes another node's digest to the listeners, which validate the payload.
+   */
   public void digestReceived(byte[] payload) {
     for (Listener listener : listeners) {
       listener.digestReceived(payload);
@@ -581,11 +633,9 @@ public final class Replica {
   }
 
   /**
-   * Has a version fetched that is too long for gossip, or applies it if this node has got its
-   * content before it was published.
-   *
-   * @return the result if it is applied
-   * @throws RejectedException if it is not trusted, or this process cannot fetch it
+   * Handles the announcement of a version that is too long for gossip. Starts fetching the content, or applies the version if this node already received the content before publication.
+   * @return the result if the version was applied
+   * @throws RejectedException if the version is not trusted, or this process cannot fetch it
    */
   public Optional<UpdateResult> announced(Announcement announcement) throws InterruptedException {
     Key key = announcement.key();
@@ -593,7 +643,7 @@ public final class Replica {
     Optional<String> unused = signer(key, version, announcement.signature());
     boolean isNewer = isNewer(key, version);
     Optional<JsonObject> known = isNewer ? store.content(key, version) : Optional.empty();
-    if (known.isPresent()) { // This node got it before it was published.
+    if (known.isPresent()) { // This node received the content before the version was published.
       Update update = Update.of(key, version.number(), known).with(announcement.authorship());
       return Optional.of(
           apply(update.withSignature(announcement.signature()), "peer " + announcement.holder()));
@@ -614,10 +664,8 @@ public final class Replica {
   }
 
   /**
-   * Has a version fetched that a node offers, see {@link Listener#offered}. Does not wait; does no
-   * harm while the same is being fetched.
-   *
-   * @throws RejectedException if this process cannot fetch
+   * Starts fetching a version that a node offers; see {@link Listener#offered}. Does not block, and may safely be called while the same version is being fetched.
+   * @throws RejectedException if this process cannot fetch from peers
    */
   public void fetchOffered(Key key, Version version, String holder, Consumer<String> problem) {
     boolean fetched = false;
@@ -630,16 +678,16 @@ public final class Replica {
   }
 
   /**
-   * Remembers for the status why this node does not have a newer version of a key yet. It will get
-   * it later.
-   *
-   * @param reason one line without configuration
+   * Records, for the status, why this node does not yet have a newer version of a key that it will obtain later.
+   * @param reason one line without configuration values
    */
   public void missed(Key key, Version version, String reason) {
     remember(key, new Rejection(version.number(), reason, false));
   }
 
-  /** Answers a query for the status in the form in which it is asked, as {@link #status}. */
+  /**
+   * Returns the {@link #status} as a response in the format of the query, which is either the current or the legacy format.
+   */
   public Optional<byte[]> answerStatus(String question, Set<String> products)
       throws InterruptedException {
     if (!LegacyStatusFormat.isQuestion(question)) {
@@ -649,11 +697,10 @@ public final class Replica {
   }
 
   /**
-   * Returns the status.
-   *
-   * @param subject the payload of the query, see {@link ConfigStatus}
+   * Returns the status of all products, one product or one key.
+   * @param subject the payload of the query; see {@link ConfigStatus}
    * @param products the products of this node
-   * @return empty if the query is about another product
+   * @return the status; empty if the query is about another product
    * @throws RejectedException if the files of a product cannot be read
    */
   public Optional<ConfigStatus> status(String subject, Set<String> products)
@@ -687,7 +734,7 @@ public final class Replica {
       rejection = unsigned.getValue();
     }
     KeyState state = store.state(key);
-    // The version of a file without a record counts for the next update, too.
+    // The version in a value file without a history file is reported too, because the next update must exceed it.
     boolean isKnown = state.newest().isPresent() || state.drift().equals(UNREADABLE);
     Optional<Version> version = isKnown ? state.version() : store.newest(key);
     if (!isKnown && version.isEmpty() && rejection == null) {
@@ -746,7 +793,9 @@ public final class Replica {
         product, keys, hash, drifted, unreadable, versions, reason(product, states));
   }
 
-  /** Returns the first key whose newest version this node does not use, and why; empty for none. */
+  /**
+   * Returns the first key whose newest version is not in effect on this node, and why; empty if there is none.
+   */
   private String reason(String product, Map<String, KeyState> states) throws InterruptedException {
     Map<Key, Rejection> missing;
     synchronized (rejected) {

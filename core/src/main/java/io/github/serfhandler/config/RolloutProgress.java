@@ -11,33 +11,34 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * How far a version is that goes from node to node before it is published, as its publisher says.
- * Immutable.
- *
- * @param having how many nodes have it
- * @param nodes how many nodes take part
- * @param from the node where it is published
- * @param isReturn whether the nodes give it back
- * @param place what the node that has heard this adds about itself
+ * The progress of a rolling update, as reported by its publisher. Immutable.
+ * @param having the number of nodes that have staged the version
+ * @param nodes the number of participating nodes
+ * @param from the publishing node
+ * @param isReturn whether the nodes are rolling back
+ * @param place the position and state of the node that relays this report
  */
 public record RolloutProgress(
     Key key, long version, long having, long nodes, String from, boolean isReturn, Place place) {
   /**
-   * The part of one node in a rollout. Immutable.
-   *
-   * @param position the nodes take their turns in the order of this text; empty if the node does
-   *     not say, as one of an older version
-   * @param turn the turn in which it got the version, from 1; otherwise {@link #WAITS} or {@link
-   *     #RETURNED}
+   * One node's position and state in a rolling update. Immutable.
+   * @param position the string by which nodes are sorted into update order; empty if the node does not report it, as with older releases
+   * @param turn the batch in which the node staged the version, starting at 1; otherwise {@link #WAITS} or {@link #RETURNED}
    */
   public record Place(String position, long turn) {
-    /** The turn of a node that has not had the version. */
+    /**
+     * The batch value of a node that has not staged the version.
+     */
     public static final long WAITS = 0;
 
-    /** The turn of a node that has given the version back. */
+    /**
+     * The batch value of a node that has rolled the version back.
+     */
     public static final long RETURNED = -1;
 
-    /** Of a node that does not say. */
+    /**
+     * The value for a node that does not report its position.
+     */
     public static final Place UNKNOWN = new Place("", WAITS);
   }
 
@@ -46,18 +47,24 @@ public record RolloutProgress(
           .thenComparing(RolloutProgress::isReturn)
           .thenComparing(one -> one.isReturn ? -one.having : one.having);
 
-  /** Creates one without the place of a node. */
+  /**
+   * Creates a progress report without a node's position.
+   */
   public RolloutProgress(
       Key key, long version, long having, long nodes, String from, boolean isReturn) {
     this(key, version, having, nodes, from, isReturn, Place.UNKNOWN);
   }
 
-  /** Returns the same as a node at this place tells it. */
+  /**
+   * Returns a copy with the reporting node's position and state.
+   */
   public RolloutProgress at(Place own) {
     return new RolloutProgress(key, version, having, nodes, from, isReturn, own);
   }
 
-  /** Returns the latest of each key, as some nodes hear of it later than others. */
+  /**
+   * Returns the most recent report for each key. Reports differ because some nodes receive messages later than others.
+   */
   public static List<RolloutProgress> latest(Collection<RolloutProgress> all) {
     SortedMap<String, RolloutProgress> latest = new TreeMap<>();
     for (RolloutProgress one : all) {
@@ -80,10 +87,9 @@ public record RolloutProgress(
   }
 
   /**
-   * Reads an array.
-   *
-   * @throws JsonException if it has other types
-   * @throws RejectedException if it has too few values, or no legal key
+   * Parses the array that {@link #json} returns.
+   * @throws JsonException if a value has the wrong type
+   * @throws RejectedException if there are too few values or the key is illegal
    */
   public static RolloutProgress parse(JsonValue json) {
     List<JsonValue> values = json.asArray().elements();
@@ -102,7 +108,9 @@ public record RolloutProgress(
             : new Place(values.get(6).asText(), values.get(7).asLong()));
   }
 
-  /** Returns a sentence without a full stop. */
+  /**
+   * Returns a sentence for users, without a final period.
+   */
   @Override
   public String toString() {
     return isReturn

@@ -4,14 +4,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
 /**
- * Text of a signature: the {@link FleetIdentity}, then an Ed25519 signature (RFC 8032) in base64url
- * without padding. Stateless.
- *
- * <p>Signatures of the first format have no fleet: {@link #NO_FLEET} stands for it. {@link
- * FleetIdentity} says where they are accepted.
+ * The text format of a signature: the {@link FleetIdentity} followed by an Ed25519 signature (RFC 8032) in base64url without padding. Stateless.
+ * <p>Signatures in the legacy format have no identity, which is represented by {@link #NO_FLEET}. {@link FleetIdentity} describes where they are accepted.
  */
 public final class SignatureFormat {
-  /** Fleet of a signature of the first format. */
+  /**
+   * The identity of a signature in the legacy format, which names no cluster.
+   */
   public static final String NO_FLEET = "";
 
   private static final int FIRST_LENGTH = 86;
@@ -28,7 +27,9 @@ public final class SignatureFormat {
     return (text.length() == LENGTH || text.length() == FIRST_LENGTH) && isBase64Url(text);
   }
 
-  /** Returns the text if it has the form of a signature; verifies nothing. */
+  /**
+   * Returns the text if it is a well-formed signature. The signature is not verified.
+   */
   static String require(String text) {
     if (!isValid(text)) {
       throw new RejectedException(
@@ -51,23 +52,23 @@ public final class SignatureFormat {
     return fleet + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
   }
 
-  /** Returns the fleet of a valid text. */
+  /**
+   * Returns the {@link FleetIdentity} part of a well-formed signature.
+   */
   static String fleet(String text) {
     return text.substring(0, text.length() - FIRST_LENGTH);
   }
 
-  /** Returns the Ed25519 signature of a valid text. */
+  /**
+   * Returns the Ed25519 part of a well-formed signature.
+   */
   static byte[] signature(String text) {
     return Base64.getUrlDecoder().decode(text.substring(text.length() - FIRST_LENGTH));
   }
 
   /**
-   * Returns the signed bytes: a line each for the purpose, fleet, product, key, version number, and
-   * the content's hash or {@code deleted}. No value can contain a line end. With the hash in place
-   * of the content, an announcement can be verified before its content is fetched. A version that
-   * is lent and not published has a line more, so that nobody can publish it by this signature.
-   *
-   * @param turn who may take it; empty for a publication
+   * Returns the bytes to sign: one line each for the purpose, cluster identity, product, key, version number, and the content's hash or {@code deleted}. No value can contain a line break. Signing the hash rather than the content allows an announcement to be verified before its content is fetched. A staged version has an additional line, so that its signature cannot be used to publish it.
+   * @param turn the nodes that may stage the version; empty for a publication
    */
   public static byte[] signedBytes(String fleet, Key key, Version version, String turn) {
     String state = version.deleted() ? "deleted" : version.sha256();

@@ -6,11 +6,8 @@ import io.github.serfhandler.files.StoreException;
 import java.util.Optional;
 
 /**
- * Lets the file of a key show a version that is not published yet, and the published one again. For
- * the thread that has the {@link ConfigLock}. Stateless.
- *
- * <p>{@code KEY.turn} is written first, then the file. If a crash comes in between, the next access
- * writes the file. The record stays as it is, so other nodes never get a lent version from here.
+ * Stages an unpublished version in a key's value file, and rolls the file back to the published version. The caller must hold the {@link ConfigLock}. Stateless.
+ * <p>{@code KEY.turn} is written first, then the value file. If the process crashes in between, the next access writes the value file. The history file is not changed, so a staged version is never replicated to other nodes.
  */
 final class Staging {
   private final ConfigStore store;
@@ -22,8 +19,7 @@ final class Staging {
   }
 
   /**
-   * Shows a lent version. An edited file is replaced, as by an update, and a copy is kept.
-   *
+   * Stages a version. An edited value file is replaced and a copy is kept, as for an update.
    * @return a message for the user if something is unusual
    */
   Optional<String> lend(Update update, LentVersion lent) {
@@ -55,11 +51,9 @@ final class Staging {
   }
 
   /**
-   * Shows the published version again. If somebody edited the file meanwhile, a copy is kept. If
-   * this fails, a further call does the rest.
-   *
+   * Rolls back to the published version. If the value file was edited in the meantime, a copy is kept. If this method fails, another call completes the rollback.
    * @param fault see {@link LentVersion}
-   * @return false if no version was lent
+   * @return false if no version was staged
    */
   boolean giveBack(Key key, String fault) {
     StoredKey stored = store.read(key);

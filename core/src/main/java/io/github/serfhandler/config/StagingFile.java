@@ -14,19 +14,21 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The file {@code KEY.turn}: a lent version with its content, or one that was given back.
- * Immutable.
- *
- * @param content empty once it was given back
+ * The file {@code KEY.turn}, which holds a staged version with its content, or a rolled-back version. Immutable.
+ * @param content the content; empty after a rollback
  */
 record StagingFile(LentVersion lent, Optional<JsonObject> content) {
   private static final long FORMAT = 1;
   private static final int MAX_BYTES = Update.MAX_FILE_BYTES + 128 * 1024;
 
-  /** More are not kept: a node has some services, and each one some checks. */
+  /**
+   * Maximum number of pre-existing failures to save. A node has only a few services, each with a few checks.
+   */
   private static final int MAX_BROKEN = 200;
 
-  /** Reads the file; empty if there is none, or it is not as this program writes it. */
+  /**
+   * Reads the file; empty if it does not exist or is invalid.
+   */
   static Optional<StagingFile> read(FileStore store, Path file) {
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
       return Optional.empty();
@@ -34,7 +36,7 @@ record StagingFile(LentVersion lent, Optional<JsonObject> content) {
     try {
       return store.read(file, MAX_BYTES).flatMap(bytes -> parse(JsonValue.parse(bytes).asObject()));
     } catch (JsonException | RejectedException | ArithmeticException e) {
-      return Optional.empty(); // The file of the key counts as edited then.
+      return Optional.empty(); // The key's value file then counts as edited.
     }
   }
 
@@ -86,7 +88,9 @@ record StagingFile(LentVersion lent, Optional<JsonObject> content) {
     return (object.build().compact() + "\n").getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Returns this file after the version was given back. */
+  /**
+   * Returns the file as it is after a rollback.
+   */
   StagingFile returned(String fault) {
     return new StagingFile(lent.returned(fault), Optional.empty());
   }

@@ -8,10 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whose updates this node accepts. Immutable, thread-safe.
- *
- * <p>Without keys, this node accepts all updates, so every member that can send a Serf event can
- * publish. With keys, it accepts only updates that one of them has signed, from any member. Old
- * signed updates that are sent again have no effect, because their version is older.
+ * <p>Without trusted keys, the node accepts all updates, so any member that can send a Serf event can publish. With trusted keys, it accepts only updates signed by one of them, whichever member sends them. Replaying an old signed update has no effect, because its version is older.
  */
 public final class Trust {
   /** Accepts all updates. */
@@ -25,17 +22,23 @@ public final class Trust {
     this.fleet = fleet;
   }
 
-  /** Accepts what one of the keys has signed for any fleet; all updates if there is no key. */
+  /**
+   * Accepts updates that one of the keys has signed for any cluster, or all updates if there are no keys.
+   */
   public static Trust of(List<PublicKey> keys) {
     return keys.isEmpty() ? EVERYONE : new Trust(keys, null);
   }
 
-  /** Accepts what one of the keys has signed for this fleet; all updates if there is no key. */
+  /**
+   * Accepts updates that one of the keys has signed for the given cluster, or all updates if there are no keys.
+   */
   public static Trust of(List<PublicKey> keys, FleetIdentity fleet) {
     return keys.isEmpty() ? EVERYONE : new Trust(keys, fleet);
   }
 
-  /** Returns the fleet that updates must be signed for; empty without keys or if it is unknown. */
+  /**
+   * Returns the cluster identity that updates must be signed for; empty if there are no keys or the identity is unknown.
+   */
   public Optional<String> fleet() {
     return fleet == null ? Optional.empty() : fleet.known();
   }
@@ -46,19 +49,17 @@ public final class Trust {
   }
 
   /**
-   * Checks a signature and returns the name of its key; empty if everyone is trusted.
-   *
-   * @throws RejectedException if no trusted key has signed this version for this fleet
+   * Verifies a signature and returns the name of its key; empty if all updates are trusted.
+   * @throws RejectedException if no trusted key has signed this version for this cluster
    */
   public Optional<String> check(Key key, Version version, Optional<String> signature) {
     return check(key, version, "", signature);
   }
 
   /**
-   * Checks the signature of a version that is lent and not published.
-   *
-   * @param turn one line that says who may take it; nobody else can change that
-   * @throws RejectedException if no trusted key has signed exactly this for this fleet
+   * Verifies the signature of a staged, unpublished version.
+   * @param turn one line that says which nodes may stage the version; it is signed, so that no other member can change it
+   * @throws RejectedException if no trusted key has signed exactly this version and line for this cluster
    */
   public void checkTurn(Key key, Version version, String turn, Optional<String> signature) {
     Optional<String> unused = check(key, version, turn, signature);
@@ -89,7 +90,9 @@ public final class Trust {
     return signer;
   }
 
-  /** Returns whether a trusted key has signed a version, for whatever fleet. */
+  /**
+   * Returns whether a trusted key has signed a version for any cluster.
+   */
   public boolean hasSigned(Key key, Version version, Optional<String> signature) {
     return signer(key, version, "", signature).isPresent();
   }

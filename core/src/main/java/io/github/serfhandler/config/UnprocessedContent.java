@@ -9,19 +9,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Configuration that a tool must process first, and that is valid all the same: values that SOPS or
- * Ansible Vault has encrypted, pointers of Git LFS, and conflicts in git. All that people write
- * passes this, whichever way it comes in. Stateless.
- *
- * <p>Texts that applications decrypt themselves pass, such as a PGP message.
+ * Rejects configuration that is syntactically valid but still has to be processed by a tool: values encrypted with SOPS or Ansible Vault, Git LFS pointers, and Git merge conflicts. All user-written configuration goes through this check, however it arrives. Stateless.
+ * <p>Text that applications decrypt themselves, such as a PGP message, is accepted.
  */
 public final class UnprocessedContent {
   private UnprocessedContent() {}
 
   /**
-   * Returns a value in which there is none of it.
-   *
-   * @throws RejectedException if there is; the reason names the member, the tool and its command
+   * Returns the value unchanged if it contains nothing unprocessed.
+   * @throws RejectedException otherwise; the reason names the JSON field, the tool and its command
    */
   public static <T extends JsonValue> T reject(T value) {
     reject(value, "");

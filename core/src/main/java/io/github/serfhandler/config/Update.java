@@ -10,16 +10,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * A version of a key with its content, or the deletion of a key. Immutable. Create it with the
- * methods {@code of}, which check the content.
- *
- * <p>The members of a content stay in the order in which somebody wrote them. Nodes of earlier
- * versions sort them, so {@link #version} does not depend on the order: it is compared by itself,
- * see {@link #replaces}. As signatures do not cover it either, what is signed is sorted.
- *
+ * A version of a key with its content, or the deletion of a key. Immutable. Create it with the {@code of} methods, which validate the content.
+ * <p>The JSON fields of the content keep the order in which they were written. Nodes with earlier releases sort the fields, so {@link #version} does not depend on the order, which is compared separately; see {@link #replaces}. Signatures do not cover the order either, so signed content is sorted.
  * @param content the content without {@link #VERSION_MEMBER}; empty for a deletion
- * @param signature the publisher's signature, see {@link Trust}
- * @param authorship only for the history; updates that differ in nothing else are equal
+ * @param signature the publisher's signature; see {@link Trust}
+ * @param authorship only for the history; ignored by {@code equals}
  */
 public record Update(
     Key key,
@@ -27,15 +22,16 @@ public record Update(
     Optional<JsonObject> content,
     Optional<String> signature,
     Authorship authorship) {
-  /** Member of a configuration file that holds the version number. */
+  /**
+   * The JSON field of a configuration file that holds the version number.
+   */
   public static final String VERSION_MEMBER = "_version";
 
   /** Maximum length of a configuration file: 1 MiB. */
   public static final int MAX_FILE_BYTES = 1024 * 1024;
 
   /**
-   * Maximum nesting of a content. Less than {@link JsonValue#MAX_DEPTH}, since messages have the
-   * content in an object of their own.
+   * Maximum nesting depth of a content. It is lower than {@link JsonValue#MAX_DEPTH} because messages wrap the content in another object.
    */
   public static final int MAX_DEPTH = 64;
 
@@ -79,41 +75,51 @@ public record Update(
     return content.isPresent() ? of(key, number, content.get()) : ofDeletion(key, number);
   }
 
-  /** Returns the same content under another number, without a signature. */
+  /**
+   * Returns an unsigned update with the same content and another version number.
+   */
   public Update withNumber(long number) {
     Version other = new Version(number, version.deleted(), version.sha256());
     return new Update(key, other, content, Optional.empty(), authorship);
   }
 
-  /** Returns this update with a signature. */
+  /**
+   * Returns a copy with the given signature.
+   */
   public Update withSignature(String text) {
     return withSignature(Optional.of(text));
   }
 
-  /** Returns this update with a signature if there is one. */
+  /**
+   * Returns a copy with the given signature, or without a signature if the argument is empty.
+   */
   public Update withSignature(Optional<String> text) {
     return new Update(key, version, content, text, authorship);
   }
 
-  /** Returns this update with who has published it, and why. */
+  /**
+   * Returns a copy with the given authorship.
+   */
   public Update with(Authorship author) {
     return new Update(key, version, content, signature, author);
   }
 
-  /** Returns this update with its members in the order of their names. */
+  /**
+   * Returns a copy whose JSON fields are sorted by name.
+   */
   Update sorted() {
     return new Update(key, version, content.map(JsonObject::sorted), signature, authorship);
   }
 
-  /** Returns the order of the members, see {@link JsonObject#order}; empty for a deletion. */
+  /**
+   * Returns the order of the JSON fields (see {@link JsonObject#order}); empty for a deletion.
+   */
   public String order() {
     return content.isPresent() ? content.get().order() : "";
   }
 
   /**
-   * Returns whether nodes take this instead of what they have. Of one version with two orders, all
-   * nodes keep the same: the sorted one, which may come from an earlier version of this program,
-   * counts least. A signature is not lost for an order.
+   * Returns whether this update replaces the stored entry. If one version exists with two field orders, all nodes choose the same one. The sorted order, which may come from an earlier release, has the lowest precedence. A signed entry is never replaced just to change the order.
    */
   boolean replaces(Entry newest) {
     return version.isNewerThan(newest.version())
@@ -149,17 +155,18 @@ public record Update(
     return out.toByteArray();
   }
 
-  /** Returns what is wrong with a configuration or its file that has too many bytes. */
+  /**
+   * Returns the error text for a configuration value or file that is too large.
+   */
   public static String tooLong(long bytes) {
     return "has %d bytes; the maximum is %d (1 MiB). Split it, or leave out blanks if it has many"
         .formatted(bytes, MAX_FILE_BYTES);
   }
 
   /**
-   * Reads what somebody wants to publish.
-   *
-   * @return the object, which can have a {@link #VERSION_MEMBER}
-   * @throws RejectedException if it is something else
+   * Parses a value that a user wants to publish.
+   * @return the object, which may have a {@link #VERSION_MEMBER}
+   * @throws RejectedException if the input is not an acceptable JSON object
    */
   public static JsonObject readObject(byte[] bytes) {
     if (bytes.length > MAX_FILE_BYTES) {
@@ -195,7 +202,9 @@ public record Update(
     return of(key, number(VERSION_MEMBER, object), object.without(VERSION_MEMBER));
   }
 
-  /** Returns a member that is a version number: an integer or a string of digits. */
+  /**
+   * Returns a JSON field as a version number. The field must be an integer or a string of digits.
+   */
   public static long number(String name, JsonObject object) {
     JsonValue value = object.member(name).orElse(null);
     if (value == null) {
@@ -228,7 +237,9 @@ public record Update(
     return key.hashCode() * 31 + version.hashCode();
   }
 
-  /** {@code shop/db version 12 (deleted)}. */
+  /**
+   * Returns a description such as {@code shop/db version 12 (deleted)}.
+   */
   @Override
   public String toString() {
     return key + " " + version;

@@ -12,19 +12,29 @@ import java.util.Optional;
 public record UpdateResult(Result result, Version stored, Optional<String> notice) {
   /** How an update compares with the stored version. */
   public enum Result {
-    /** It is newer, or the first. */
+    /**
+     * The update is newer than the stored version, or is the first version.
+     */
     APPLIED,
-    /** It is newer and has the same content. */
+    /**
+     * The update is newer but has the same content.
+     */
     RENEWED,
     /** The same or a newer version was stored already. */
     OLDER_OR_EQUAL,
-    /** This node does not accept it, see {@link RejectedException}; the notice says why. */
+    /**
+     * This node rejects the update; see {@link RejectedException}. The notice gives the reason.
+     */
     REJECTED,
-    /** It could not be stored; a retry is safe. The notice says why. */
+    /**
+     * The update could not be stored, and a retry is safe. The notice gives the reason.
+     */
     FAILED
   }
 
-  /** Returns the result of an update that this exception prevented. */
+  /**
+   * Returns the result of an update that failed with the given exception.
+   */
   static UpdateResult error(Update update, RuntimeException e) {
     Result result = e instanceof RejectedException ? Result.REJECTED : Result.FAILED;
     return new UpdateResult(result, update.version(), Optional.of(String.valueOf(e.getMessage())));

@@ -18,11 +18,8 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores updates for the thread that has the {@link ConfigLock}. Used once.
- *
- * <p>{@link #add} compares an update with the stored version; {@link #commit} writes all that are
- * newer: first the records of all of them, then the files. So a machine that dies at any moment has
- * the old record and the old file, or the new record, by which the file is written later.
+ * Stores a group of updates. The caller must hold the {@link ConfigLock}. Each transaction is used once.
+ * <p>{@link #add} compares an update with the stored version, and {@link #commit} writes all that are newer: first all history files, then the value files. After a crash at any point, a key therefore has either its old history file and old value file, or its new history file, from which the value file is written later.
  */
 final class UpdateTransaction {
   /** Approximate number of bytes after which the pending updates are written. */
@@ -55,7 +52,9 @@ final class UpdateTransaction {
     return results;
   }
 
-  /** Returns the result of the only update, or throws what prevented it. */
+  /**
+   * Returns the result of the only update, or throws the exception with which it failed.
+   */
   UpdateResult singleResult() {
     if (failure != null) {
       throw failure;
@@ -94,7 +93,8 @@ final class UpdateTransaction {
     if (version != null && !isNewer) {
       if (record.isPresent()) {
         ConfigStore.KeyState unused = store.complete(key, stored);
-      } else if (update.version().equals(version)) { // From now on the file has a record.
+      // Adopt the unmanaged value file by giving it a history file.
+      } else if (update.version().equals(version)) {
         store.limit().add(key, this);
         files.writeRecord(key, KeyHistoryFile.of(entry, content));
         files.sync();
@@ -137,7 +137,9 @@ final class UpdateTransaction {
         new UpdateResult(isRenewal ? Result.RENEWED : Result.APPLIED, update.version(), notice));
   }
 
-  /** Returns whether an update is from before the deletion of a key that has no record any more. */
+  /**
+   * Returns whether an update is superseded by an archived tombstone, and if so records the result.
+   */
   private boolean isOldDeletion(Update update) {
     Key key = update.key();
     Optional<Entry> deletion = files.archive().find(key);
@@ -146,7 +148,7 @@ final class UpdateTransaction {
     }
     Version deleted = deletion.get().version();
     if (!update.version().equals(deleted)) {
-      // A node still has the key. With a record, this one tells it of the deletion.
+      // Another node still has the key. Restoring the history file makes this node send it the tombstone.
       files.writeRecord(key, KeyHistoryFile.of(deletion.get(), NOTHING));
       files.sync();
     }
@@ -154,7 +156,9 @@ final class UpdateTransaction {
     return true;
   }
 
-  /** Returns a record of the version that a file without a record contains. */
+  /**
+   * Returns a history file for the version that an unmanaged value file contains.
+   */
   private KeyHistoryFile recordOf(Update update) {
     byte[] content = update.content().orElse(JsonObject.EMPTY).line();
     return KeyHistoryFile.of(entry(update, "the file", content), content);
@@ -172,8 +176,7 @@ final class UpdateTransaction {
   }
 
   /**
-   * Returns whether a registration has made the content. Nodes that register a service at the same
-   * time do so with the same number, and correct what is wrong.
+   * Returns whether the content comes from a service registration. Nodes that register a service at the same time use the same version number, and correct any difference afterwards.
    */
   private static boolean isOfRegistration(Update update) {
     return update.key().name().startsWith(SharedMetadata.KEY_PREFIX)
@@ -184,7 +187,9 @@ final class UpdateTransaction {
             .isPresent();
   }
 
-  /** Returns a message if the number of an update was used for something else. */
+  /**
+   * Returns a message if the update's version number was already used for a different content.
+   */
   private static Optional<String> conflict(
       Update update, @Nullable Version stored, boolean isNewer) {
     if (stored == null
@@ -203,7 +208,9 @@ final class UpdateTransaction {
                 isNewer ? "new" : "stored"));
   }
 
-  /** Keeps a copy of a file without a record, and returns a message about it. */
+  /**
+   * Backs up an unmanaged value file, and returns a message about it.
+   */
   private Optional<String> keepOriginal(Update update, byte[] bytes, VisibleFile file) {
     if (!file.isPresent() || file.isOriginal()) {
       return Optional.empty();
@@ -211,7 +218,7 @@ final class UpdateTransaction {
     Key key = update.key();
     Path copy = files.copyOriginal(key);
     if (file.update().isEmpty()) {
-      // Before the record: otherwise, after a crash, the file would count as edited.
+      // Write this before the history file. Otherwise the file would count as edited after a crash.
       files.writeFile(key, bytes, "");
       files.sync();
     }
@@ -223,13 +230,15 @@ final class UpdateTransaction {
             files.name(copy)));
   }
 
-  /** Writes the records of all pending updates, and then their files. */
+  /**
+   * Writes the history files of all pending updates, and then their value files.
+   */
   void commit() {
     boolean interrupted = false;
     try {
       for (int step = 0; step < 2; step++) {
         writeAll();
-        // An interrupt would close the directory that is synced, so it is kept until the end.
+        // An interrupt would close the directory that is being synced, so it is deferred until the end.
         interrupted |= Thread.interrupted();
         files.sync();
       }
@@ -250,8 +259,7 @@ final class UpdateTransaction {
   }
 
   /**
-   * Does the next step of all pending updates. Several are written at once: a disk syncs several
-   * files in little more time than one.
+   * Performs the next step of all pending updates. They are written in parallel, because a disk syncs several files almost as fast as one.
    */
   private void writeAll() {
     int count = Math.min(files.threads(), pending.size());
@@ -280,7 +288,9 @@ final class UpdateTransaction {
     }
   }
 
-  /** Writes the record of an update with the first call and its file with the second. */
+  /**
+   * Writes an update's history file on the first call and its value file on the second.
+   */
   private final class Write implements Runnable {
     final int index;
     final Update update;
@@ -289,7 +299,9 @@ final class UpdateTransaction {
     boolean isRecorded;
     @Nullable StoreException failure;
 
-    /** Whether a lent version ends with this one. */
+    /**
+     * Whether this update supersedes a staged version.
+     */
     final boolean hasLent;
 
     Write(int index, Update update, byte[] bytes, KeyHistoryFile record, boolean hasLent) {

@@ -17,9 +17,7 @@ public interface UpdateValidator {
   Optional<String> rejection(Update update) throws InterruptedException;
 
   /**
-   * Returns whether people should publish changes of a key in turns. Who asks before publishing
-   * gets to know it; a version that is published is accepted in any case, so that all nodes stay
-   * equal.
+   * Returns whether changes of a key should be published with a rolling update. This is advice for publishers, which ask before they publish. A published version is accepted regardless, so that all nodes stay consistent.
    */
   default boolean requiresTurns(Key key) {
     return false;

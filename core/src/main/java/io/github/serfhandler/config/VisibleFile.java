@@ -9,12 +9,10 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * Content of the file {@code KEY.json} at one moment: missing, a configuration, or something else.
- * Immutable.
- *
- * @param start the bytes, at most {@link Update#MAX_FILE_BYTES}
+ * A snapshot of a key's value file {@code KEY.json}, which may be missing, valid or invalid. Immutable.
+ * @param start the first bytes of the file, at most {@link Update#MAX_FILE_BYTES}
  * @param update the configuration in the file
- * @param problem why it is not a configuration; empty if it is, or is missing
+ * @param problem why the file is invalid; empty if it is valid or missing
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record VisibleFile(
@@ -28,7 +26,7 @@ public record VisibleFile(
    * @throws io.github.serfhandler.files.StoreException if it exists and cannot be read
    */
   public static VisibleFile read(FileStore store, Path file, Key key) {
-    // Never opens anything else: opening a pipe waits for its other end.
+    // Only regular files are opened, because opening a named pipe would block.
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
       return Files.exists(file, LinkOption.NOFOLLOW_LINKS)
           ? new VisibleFile(true, NOTHING, Optional.empty(), "it is no regular file (move it away)")
@@ -50,12 +48,16 @@ public record VisibleFile(
     }
   }
 
-  /** Returns the order of the members, see {@link Update#order}; empty without any. */
+  /**
+   * Returns the order of the JSON fields (see {@link Update#order}); empty if the file is missing or invalid.
+   */
   String order() {
     return update.isPresent() ? update.get().order() : "";
   }
 
-  /** Returns whether the bytes are exactly those that this program writes. */
+  /**
+   * Returns whether the bytes are exactly those that serf-handler would write.
+   */
   boolean isOriginal() {
     try {
       return update.isPresent() && Arrays.equals(update.get().fileBytes(), start);
@@ -65,9 +67,8 @@ public record VisibleFile(
   }
 
   /**
-   * Returns the message about this file, of which a copy is kept.
-   *
-   * @param reason why there is a copy if the file is a configuration
+   * Returns the message that this file was replaced or removed and that a copy was kept.
+   * @param reason why a copy was kept; used if the file is valid
    */
   String replaced(String name, String reason, Version next, String copy) {
     return name

@@ -1,7 +1,5 @@
 /**
- * The configuration of the fleet: versions, signatures, messages, and this node's copy in files.
- * Whatever is created or read from values that are not valid throws a {@link
- * io.github.serfhandler.config.RejectedException}.
+ * The cluster's configuration: versions, signatures, messages, and this node's copy on disk. Constructors and parsers throw {@link io.github.serfhandler.config.RejectedException} for invalid values.
  */
 @NullMarked
 package io.github.serfhandler.config;

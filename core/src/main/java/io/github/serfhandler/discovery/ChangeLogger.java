@@ -24,11 +24,12 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Logs each change that a {@link MembershipPoller} finds, once, and keeps the state in {@link
- * #STATUS_FILE}. Not thread-safe, except {@link #problems}.
+ * Logs each change that a {@link MembershipPoller} finds, once, and writes the current status to {@link #STATUS_FILE}. Not thread-safe, except for {@link #problems}.
  */
 public final class ChangeLogger implements SnapshotListener {
-  /** The name of the file in {@link Discovery#OWN_FOLDER}. */
+  /**
+   * The name of the status file in {@link Discovery#OWN_FOLDER}.
+   */
   public static final String STATUS_FILE = "status.json";
 
   private static final int MAX_SHOWN = 3;
@@ -55,7 +56,6 @@ public final class ChangeLogger implements SnapshotListener {
   private boolean unwritten;
   private Instant written = Instant.EPOCH;
 
-  /** What {@link #problems} returns. */
   private volatile List<Problem> agentProblems = List.of();
 
   private volatile List<Problem> fileProblems = List.of();
@@ -104,7 +104,7 @@ public final class ChangeLogger implements SnapshotListener {
         List.of(
             Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not answer")
                 .because(text));
-    // A restart of the agent gives several reasons. Each is logged once.
+    // A restart of the Serf agent causes several different errors. Each is logged once.
     if (!wasReachable && text.equals(lastError)) {
       log.log(Level.DEBUG, text);
       return;
@@ -180,8 +180,7 @@ public final class ChangeLogger implements SnapshotListener {
   }
 
   /**
-   * Returns what is wrong with the Serf agent, and with files that are written without a check or a
-   * reload. Any thread may ask.
+   * Returns the current problems with the Serf agent and with the files that have no check or reload. Thread-safe.
    */
   public List<Problem> problems() {
     return Stream.concat(agentProblems.stream(), fileProblems.stream()).toList();
@@ -197,7 +196,9 @@ public final class ChangeLogger implements SnapshotListener {
                 .because(Names.of(failures, "; ", MAX_SHOWN)));
   }
 
-  /** Writes the state if it has changed, at most once a second. */
+  /**
+   * Writes the status file if the status has changed, at most once a second.
+   */
   public void writeStatus() {
     if (unwritten
         && !Duration.between(written, clock.instant()).abs().minusSeconds(1).isNegative()) {

@@ -44,13 +44,13 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the members of the cluster into files. Not thread-safe.
- *
- * <p>Each pass looks at each file, so it also repairs files that were edited or deleted, and
- * repeats what has failed.
+ * Renders the service discovery files from the cluster's member list. Not thread-safe.
+ * <p>Every pass examines every file, so it also repairs files that were edited or deleted, and retries failed writes.
  */
 public final class Discovery {
-  /** The folder for the state of serf-handler, below the configuration directory. */
+  /**
+   * The subdirectory of the configuration directory in which serf-handler keeps its state.
+   */
   public static final String OWN_FOLDER = StateFile.FOLDER;
 
   private static final int MAX_PRODUCTS_BYTES = 1 << 20;
@@ -78,12 +78,11 @@ public final class Discovery {
   private UnaryOperator<Instance> registeredOfLost = UnaryOperator.identity();
 
   /**
-   * Reads the state of the last process.
-   *
-   * @param specs the files; only plain ones are written here
+   * Creates an instance and loads the state that the previous process saved.
+   * @param specs the output files; this class writes only those that are {@linkplain FileSpec#isPlain plain}
    * @param clock the wall clock
    * @param nanoTime a monotonic clock in nanoseconds
-   * @param warnings receives a line if a file with state cannot be used
+   * @param warnings receives a message if a state file is unusable
    */
   public Discovery(
       Path confDir,
@@ -118,33 +117,33 @@ public final class Discovery {
     this.lastProducts = lastProducts(confDir, store, warnings);
   }
 
-  /** Measures distances from now on, while a file uses them. */
+  /**
+   * Enables round-trip time estimates. They are fetched only while a file uses them.
+   */
   public void measure(NodeDistances by) {
     distances = by;
     for (FileSpec spec : specs) {
       try {
-        spec.renderer().prepare(); // Else it does not know yet whether it uses them.
+        // A renderer knows whether it uses distances only after it has been prepared.
+        spec.renderer().prepare();
       } catch (RenderException e) {
-        // Rendering reports it.
+        // The error is reported when the file is rendered.
       }
     }
   }
 
   /**
-   * Shows services of this node from now on although its tags do not describe them.
-   *
-   * @param missing returns the services that work, that this node has announced, and that its
-   *     present tags have lost; must not wait
+   * Makes later snapshots include local services that are missing from this node's tags.
+   * @param missing returns the healthy services that this node has announced but that its current tags no longer contain; must not block
    */
   public void restoreOwn(Function<Node, List<ServiceRegistration>> missing) {
     withoutTags = missing;
   }
 
   /**
-   * Shows from now on what applications have registered and the tags of their nodes do not say.
-   *
-   * @param ofCatalog returns a catalog with that; must not wait
-   * @param ofLost returns an instance with that which is shown although no tags describe it
+   * Makes later snapshots include the data that applications have registered and that the tags of their nodes do not carry.
+   * @param ofCatalog adds the registered data to a catalog; must not block
+   * @param ofLost adds the registered data to an instance that is listed although no tags describe it
    */
   public void complete(UnaryOperator<Catalog> ofCatalog, UnaryOperator<Instance> ofLost) {
     registered = ofCatalog;
@@ -152,9 +151,8 @@ public final class Discovery {
   }
 
   /**
-   * Returns what the next pass would show. Writes nothing.
-   *
-   * @throws SerfConnectionException if the agent is not among the members
+   * Returns the snapshot that the next pass would render, without writing anything.
+   * @throws SerfConnectionException if the local Serf agent is not among the members
    */
   public Snapshot preview(String agentName, List<Member> members) {
     return snapshot(
@@ -166,13 +164,10 @@ public final class Discovery {
   }
 
   /**
-   * Updates the files once. One that cannot be written does not stop the others. For a process that
-   * ends then: it shows nothing that would have to disappear some seconds later.
-   *
-   * @param agentName the local agent, whose tags may select the products
-   * @throws io.github.serfhandler.client.SerfException if distances are measured and the agent does
-   *     not answer
-   * @throws SerfConnectionException if the agent is not among the members; nothing is written
+   * Updates the files once, for a process that exits afterwards. The files therefore list no instance that would have to be removed a few seconds later. A file that cannot be written does not affect the others.
+   * @param agentName the name of the local Serf agent, whose tags may select the products
+   * @throws io.github.serfhandler.client.SerfException if distances are measured and the Serf agent does not respond
+   * @throws SerfConnectionException if the Serf agent is not among the members; nothing is written
    */
   public PassResult pass(String agentName, List<Member> members) {
     read = read.update(members);
@@ -180,8 +175,7 @@ public final class Discovery {
   }
 
   /**
-   * Updates the files, for a process that does so again after {@link PassResult#nextChange}. The
-   * listeners get the snapshot before the files are written.
+   * Updates the files, for a process that runs another pass after {@link PassResult#nextChange}. The listeners receive the snapshot before the files are written.
    */
   PassResult pass(String agentName, Catalog catalog, List<SnapshotListener> listeners) {
     return pass(agentName, catalog, /* isOnce= */ false, listeners);
@@ -191,9 +185,9 @@ public final class Discovery {
       String agentName, Catalog catalog, boolean isOnce, List<SnapshotListener> listeners) {
     Instant now = guardTime();
     Snapshot snapshot = snapshot(agentName, catalog, guard, isOnce, now);
-    // The names first: the first call of a record's equals takes 40 ms, which members would pay.
+    // Compare the names first, so that the members command avoids the first call of a record's equals, which takes 40 ms.
     if (snapshot.self().equals(last.self()) && snapshot.equals(last)) {
-      snapshot = last; // Later comparisons see at once that they are the same.
+      snapshot = last; // Reusing the object lets later comparisons succeed by identity.
     }
     last = snapshot;
     for (SnapshotListener listener : listeners) {
@@ -215,7 +209,7 @@ public final class Discovery {
         failures.add(String.valueOf(e.getMessage()));
       }
     }
-    // Next time, a file that fails slowly does not delay the others.
+    // Move failed files to the end, so that a slow failure does not delay the others in the next pass.
     files.removeAll(failed);
     files.addAll(failed);
     batch.sync();
@@ -234,7 +228,9 @@ public final class Discovery {
         snapshot, guard.added(), updated, failures, withoutInput, Optional.ofNullable(nextChange));
   }
 
-  /** Returns the wall clock, which nobody can set while the guard remembers a loss. */
+  /**
+   * Returns the time for the mass-loss guard: the wall clock, except that adjustments of that clock are ignored while the guard is tracking a loss.
+   */
   private Instant guardTime() {
     long nanos = nanoTime.getAsLong();
     if (guard.state().losses().isEmpty()) {
@@ -249,7 +245,7 @@ public final class Discovery {
     Catalog catalog = registered.apply(members);
     Node self = catalog.node(agentName).orElse(null);
     if (self == null) {
-      // Else a wrong answer would look like an empty cluster, and empty every file.
+      // Otherwise a wrong response would look like an empty cluster and would empty every file.
       throw new SerfConnectionException(
           "the Serf agent "
               + (agentName.isEmpty() ? "without a name" : agentName)
@@ -261,7 +257,8 @@ public final class Discovery {
     ProductSubscription subscription =
         selection.subscription(catalog, self, by.state().products(), lastProducts);
     View view = by.pass(catalog, subscription, isOnce ? Own.UNKNOWN : own(self), isOnce, now);
-    if (!view.retained().isEmpty()) { // The guard's file does not have what was registered.
+    // The guard's state file does not store the data that applications registered.
+    if (!view.retained().isEmpty()) {
       view = view.with(registeredOfLost);
     }
     Map<String, Node> lost = new HashMap<>();
@@ -280,8 +277,7 @@ public final class Discovery {
   }
 
   /**
-   * Returns what this node knows of its own services: while its Serf agent leaves or restarts, they
-   * go on working, so its own files keep them.
+   * Returns the local services that this node keeps in its own files. They continue to run while the local Serf agent leaves or restarts.
    */
   private Own own(Node self) {
     List<Instance> instances = new ArrayList<>();
@@ -319,8 +315,7 @@ public final class Discovery {
   }
 
   /**
-   * Returns the last products of this node that were complete, for when its tag is unreadable. The
-   * first one is the default product.
+   * Reads the last complete list of this node's products, which is the fallback when its {@code products} tag is unusable. The first entry is the default product.
    */
   public static List<String> lastProducts(
       Path confDir, FileStore files, Consumer<String> warnings) {

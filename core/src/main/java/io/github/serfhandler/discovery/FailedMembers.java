@@ -12,14 +12,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The members that have failed as one node sees it: its answer to the Serf query {@link #QUERY}.
- * Immutable.
- *
- * @param names as many as fit an answer
- * @param more whether others had no room
+ * One node's list of failed members, which is its response to the Serf query {@link #QUERY}. Immutable.
+ * @param names the names of as many failed members as fit into a response
+ * @param more whether the list was truncated
  */
 public record FailedMembers(List<String> names, boolean more) {
-  /** The name of the query, which has no payload. Only nodes of 5235e92d send it. */
+  /**
+   * The name of the query, which has no payload. Only nodes that run the older version 5235e92d send it.
+   */
   public static final String QUERY = "members_failed";
 
   private static final int MAX_BYTES = 800;
@@ -28,12 +28,16 @@ public record FailedMembers(List<String> names, boolean more) {
     names = List.copyOf(names);
   }
 
-  /** Returns those of a catalog. */
+  /**
+   * Returns the failed members of a catalog, truncated to the default response size.
+   */
   public static FailedMembers of(Catalog catalog) {
     return of(catalog, MAX_BYTES);
   }
 
-  /** Returns as many of a catalog as fit into so many bytes. */
+  /**
+   * Returns as many failed members of a catalog as fit into {@code maxBytes}.
+   */
   public static FailedMembers of(Catalog catalog, int maxBytes) {
     List<String> names = new ArrayList<>();
     int room = maxBytes;
@@ -49,7 +53,9 @@ public record FailedMembers(List<String> names, boolean more) {
     return new FailedMembers(names, false);
   }
 
-  /** Returns the answer to {@link #QUERY}. */
+  /**
+   * Encodes the response to {@link #QUERY}.
+   */
   public byte[] payload() {
     return JsonObject.builder()
         .put("failed", JsonArray.ofTexts(names))

@@ -31,13 +31,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * The file with the state of the mass-loss guard, so that the next process continues with it. Not
- * thread-safe.
- *
- * <p>One record a line, with tabs between the fields: a run of {@code members} reads and writes
- * that faster than JSON (ADR 4). Node names are URL-encoded, times are milliseconds since 1970.
- * Weight and check follow the port:
- *
+ * Persists the state of the mass-loss guard, so that the next process can resume from it. Not thread-safe.
+ * <p>The file has one entry per line, with tab-separated fields, because a run of {@code members} reads and writes this faster than JSON (ADR 4). Node names are URL-encoded, and times are milliseconds since the epoch. The weight and the check follow the port:
  * <pre>
  * serf-handler-guard 5
  * alive    shop  web
@@ -49,8 +44,7 @@ import java.util.function.Consumer;
  * wave     1  1767225600000  1767225600000  false  3  0  1  0
  * end
  * </pre>
- *
- * <p>Older versions wrote no number after {@code false}, and read this file too.
+ * <p>Older versions omit the numbers after {@code false} in the {@code wave} line, and can also read this format.
  */
 public final class GuardStateFile {
   private static final int MAX_BYTES = 16 << 20;
@@ -63,13 +57,14 @@ public final class GuardStateFile {
   private FileFingerprint fingerprint = FileFingerprint.MISSING;
   private boolean isFirstFormat;
 
-  /** The file of a configuration directory. */
   public GuardStateFile(FileStore store, Path confDir) {
     this.store = store;
     this.file = confDir.resolve(Discovery.OWN_FOLDER).resolve("guard");
   }
 
-  /** Reads the state; empty if the file is missing, or unusable, which is a warning. */
+  /**
+   * Reads the state. Returns the empty state if the file is missing or unusable; an unusable file also produces a warning.
+   */
   public GuardState read(Consumer<String> warnings) {
     try {
       Optional<byte[]> bytes = store.read(file, MAX_BYTES);
@@ -88,15 +83,16 @@ public final class GuardStateFile {
     return last;
   }
 
-  /** Returns whether the last process that kept this directory had the first format. */
+  /**
+   * Returns whether the file that was read is in the format of {@link LegacyGuardFormat}.
+   */
   boolean isFirstFormat() {
     return isFirstFormat;
   }
 
   /**
-   * Writes the state if it has changed, or if somebody else has changed the file.
-   *
-   * @throws StoreException if that fails
+   * Writes the state if it has changed, or if another process has modified the file.
+   * @throws StoreException if the file cannot be written
    */
   void write(GuardState state) {
     if (!state.hasSameEvents(last)
@@ -110,8 +106,7 @@ public final class GuardStateFile {
   }
 
   /**
-   * Compares instances, also their weights and checks, which {@link Instance#equals} ignores. In
-   * small methods, so that Java compiles them within a single run of {@code members}.
+   * Compares instances including their weights and checks, which {@link Instance#equals} ignores. The comparison is split into small methods so that the JIT compiles them within a single run of {@code members}.
    */
   private static boolean areSame(
       SortedMap<String, SortedMap<String, List<Instance>>> products,

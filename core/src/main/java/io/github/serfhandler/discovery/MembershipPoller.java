@@ -13,18 +13,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Polls the local Serf agent, and has {@link Discovery} update the files when something has
- * changed. Used by one thread, except {@link #hint}.
- *
- * <p>It never relies on events, only on the present state, so a missed event costs time at most.
- * Each step asks the agent one question. Its statistics are cheap in clusters of any size; they
- * show joins, leaves, failures and the tags of the local node. The members show everything; reading
- * them takes at most 1/{@value #COST_SHARE} of a core. For some seconds after a change, the steps
- * follow each other more quickly. When changes never end, it pauses three times as long as they
- * take, so that a large cluster does not keep the processor busy; the first ones need not wait.
- *
- * <p>While the agent does not answer, or a file cannot be written, the files stay as they are. It
- * asks the agent again after a pause that doubles, and writes the file again after 3 s.
+ * Polls the local Serf agent and has {@link Discovery} update the files when something has changed. Confined to one thread, except for {@link #hint} and {@link #refresh}.
+ * <p>The poller relies on the current state and never on events, so a missed event causes at most a delay. A step normally sends one request to the Serf agent. The agent's statistics are cheap to read in a cluster of any size, and reveal joins, leaves, failures and the tags of the local node. The member list reveals every change; reading it periodically uses at most 1/{@value #COST_SHARE} of a core. For a few seconds after a change, polling is faster. Under continuous change, the poller pauses three times as long as it worked, so that a large cluster does not keep the CPU busy. The first changes of a burst are not delayed.
+ * <p>While the Serf agent does not respond, or a file cannot be written, the files stay unchanged. Requests are retried with exponential backoff, and writes after 3 s.
  */
 public final class MembershipPoller {
   static final int COST_SHARE = 400;
@@ -36,7 +27,9 @@ public final class MembershipPoller {
   private static final int PAUSE_FACTOR = 3;
   private static final Duration PAUSE_MAX = Duration.ofSeconds(2);
 
-  /** How much of these pauses may be owed. */
+  /**
+   * How much pause time may accumulate before steps are actually delayed.
+   */
   private static final long OWED_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Supplier<AgentStats> stats;
@@ -50,7 +43,9 @@ public final class MembershipPoller {
   private volatile boolean hinted;
   private volatile boolean isStale;
 
-  /** The statistics at the last read of the members; null before it, and after a loss. */
+  /**
+   * The statistics at the last read of the member list; null before the first read and after a lost connection.
+   */
   private @Nullable AgentStats known;
 
   private Catalog catalog = Catalog.EMPTY;
@@ -64,14 +59,15 @@ public final class MembershipPoller {
   private long nextPass;
   private long fastUntil;
 
-  /** When all pauses are over, with those that are owed. */
+  /**
+   * The {@code nanoTime} at which the accumulated pause time will have elapsed.
+   */
   private long restedAt;
 
   /**
-   * Starts with the first {@link #step}.
-   *
-   * @param stats asks the agent for its statistics
-   * @param members asks the agent for all members
+   * Creates a poller, which does nothing until the first {@link #step}.
+   * @param stats requests the statistics from the Serf agent
+   * @param members requests the member list from the Serf agent
    * @param nanoTime a monotonic clock in nanoseconds
    */
   public MembershipPoller(
@@ -98,24 +94,30 @@ public final class MembershipPoller {
     restedAt = now;
   }
 
-  /** Makes the next step read the members, because they may have changed. Thread-safe. */
+  /**
+   * Makes the next step read the member list, because it may have changed. Thread-safe.
+   */
   public void hint() {
     hinted = true;
   }
 
   /**
-   * Makes the next step update the files, because more than the members has changed. Thread-safe.
+   * Makes the next step update the files, because an input other than the member list has changed. Thread-safe.
    */
   public void refresh() {
     isStale = true;
   }
 
-  /** Returns whether the last change is some seconds ago. */
+  /**
+   * Returns whether nothing has changed for a few seconds.
+   */
   public boolean isQuiet() {
     return nanoTime.getAsLong() - fastUntil >= 0;
   }
 
-  /** Asks the agent, updates the files if necessary, and returns the time until the next step. */
+  /**
+   * Polls the Serf agent, updates the files if necessary, and returns the delay until the next step.
+   */
   public Duration step() {
     long begin = nanoTime.getAsLong();
     long pause = restedAt - OWED_NANOS - begin;
@@ -125,7 +127,7 @@ public final class MembershipPoller {
     try {
       boolean stale = isStale;
       isStale = false;
-      // Who refreshes does not wait for the agent, unless its turn has come.
+      // A refresh skips the request to the Serf agent unless a read of the member list is due.
       boolean isKnown = known != null && !hinted && begin - nextRead < 0;
       boolean changed = (stale && isKnown) || look(begin) || stale;
       if (changed || begin - nextPass >= 0) {
@@ -142,13 +144,15 @@ public final class MembershipPoller {
       lastChanged = changed;
       return begin - fastUntil < 0 ? fastProbe : settings.probe();
     } catch (SerfClosedException e) {
-      return settings.probe(); // This program closed the connection, to stop.
+      return settings.probe(); // This process closed the connection because it is stopping.
     } catch (SerfException e) {
       return lost(e);
     }
   }
 
-  /** Returns whether the members have changed. */
+  /**
+   * Polls the Serf agent and returns whether the members have changed.
+   */
   @SuppressWarnings("ReferenceEquality") // An unchanged catalog is the same object.
   private boolean look(long begin) {
     boolean due = hinted || begin - nextRead >= 0;
@@ -168,7 +172,9 @@ public final class MembershipPoller {
     return changed;
   }
 
-  /** Compares the statistics that change with the members and with nothing else. */
+  /**
+   * Compares only the statistics that depend on the membership and on nothing else.
+   */
   private static boolean showSameMembers(AgentStats a, AgentStats b) {
     return a.agentName().equals(b.agentName())
         && a.tags().equals(b.tags())
@@ -205,16 +211,14 @@ public final class MembershipPoller {
       listener.lost(reason, reachable);
     }
     reachable = false;
-    // The agent that returns may be another one, with other members.
+    // After reconnecting, this may be a different Serf agent with different members.
     known = null;
     nextPass = nanoTime.getAsLong();
     return retry.next();
   }
 
   /**
-   * The time between two actions, so that they take at most 1/{@value MembershipPoller#COST_SHARE}
-   * of a core. The cost is the minimum of the last ones, as other programs slow down the most of
-   * them on a busy machine.
+   * Computes the interval of a repeated action so that the action uses at most 1/{@value MembershipPoller#COST_SHARE} of a core. The cost is estimated as the minimum of the recent durations, because on a busy machine other programs inflate most of them.
    */
   private static final class Interval {
     private final long min;
@@ -227,7 +231,9 @@ public final class MembershipPoller {
       this.max = max.toNanos();
     }
 
-    /** Returns the time until the next action; all times in nanoseconds. */
+    /**
+     * Records the duration of an action and returns the delay until the next one, both in nanoseconds.
+     */
     long after(long cost) {
       costs[count++ % costs.length] = cost;
       long least = count < 3 ? 0 : cost;
@@ -239,20 +245,15 @@ public final class MembershipPoller {
   }
 
   /**
-   * How often a {@link MembershipPoller} asks the Serf agent. Immutable. ADR 3 has the
-   * measurements.
-   *
-   * @param probe the time between two questions while nothing changes; a change of the local node
-   *     is found after it at the latest
-   * @param membersMin the minimum time between two reads of the members without a sign of a change
-   * @param membersMax the maximum time
-   * @param retryMax the maximum pause while the agent is unreachable; short, since a restarted
-   *     agent needs its tags back
+   * The polling intervals of a {@link MembershipPoller}. Immutable. ADR 3 has the measurements.
+   * @param probe the interval between requests while nothing changes; also the longest delay before a change of the local node is detected
+   * @param membersMin the minimum interval between reads of the member list when nothing indicates a change
+   * @param membersMax the maximum interval between such reads
+   * @param retryMax the maximum retry delay while the Serf agent is unreachable; it is short because the tags of a restarted agent must be restored
    */
   public record FollowSettings(
       Duration probe, Duration membersMin, Duration membersMax, Duration retryMax) {
 
-    /** 250 ms, 250 ms, 30 s, 200 ms. */
     public static final FollowSettings DEFAULTS =
         new FollowSettings(
             Duration.ofMillis(250),

@@ -24,38 +24,40 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds machines that have the same node name, as after cloning one. Thread-safe.
- *
- * <p>The agents of the cluster vote, and the one that joined last ends some two seconds later; if
- * systemd starts it again, so it does every few seconds. Only the logs of the agents say why: that
- * of the agent itself ({@link #reason}), and that of the members that it has tried to join ({@link
- * #problems}). A conflict is over when the other machine has joined with another name, or when its
- * attempts have stopped.
+ * Detects machines that have the same node name, for example after a machine was cloned. Thread-safe.
+ * <p>The Serf agents of the cluster vote on a conflict, and the agent that joined last exits about two seconds later. If systemd restarts it, this repeats every few seconds. The cause appears only in the logs of the Serf agents: in the log of the losing agent ({@link #reason}), and in the logs of the members that it tried to join ({@link #problems}). A conflict ends when the other machine has joined under another name or has stopped trying.
  */
 public final class NameConflict implements SnapshotListener, AutoCloseable {
   private static final Duration NEW = Duration.ofSeconds(10);
 
   /**
-   * How long a machine must claim the name of one that is alive. One that has only got a new
-   * address does so until the others notice that its old one is dead.
+   * How long a machine must claim the name of a live member before the conflict is reported. A machine that merely changed its address also claims its name, until the others notice that the old address is dead.
    */
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
   /**
-   * How long a conflict lasts at most after its last line; the agent may start every 15 s or so.
+   * The maximum lifetime of a conflict after its last log line. The losing agent may restart only about every 15 s.
    */
   private static final Duration LASTING = Duration.ofMinutes(1);
 
-  /** How much later than expected the next attempt may be. */
+  /**
+   * How much later than expected the next join attempt may arrive.
+   */
   private static final Duration DELAY = Duration.ofSeconds(5);
 
-  /** After a connection the agent repeats its last lines, from any time, within this time. */
+  /**
+   * On a new connection, the Serf agent replays its last log lines, however old, within this time.
+   */
   private static final Duration REPETITION = Duration.ofSeconds(1);
 
-  /** Anybody can send names. */
+  /**
+   * Bounds the number of tracked conflicts, because any sender can claim names.
+   */
   private static final int MAX_NAMES = 10;
 
-  /** Of {@code memberlist/state.go}; the other agents log it, too. */
+  /**
+   * The message from {@code memberlist/state.go}. The other Serf agents log it too.
+   */
   private static final Pattern LINE =
       Pattern.compile("Conflicting address for (.+)\\. Mine: (\\S+) Theirs: (\\S+)");
 
@@ -88,7 +90,9 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
               "give one of them another name: node_name in the configuration of Serf, or else its host name");
     }
 
-    /** Returns whether this is one of the two machines, with another name. */
+    /**
+     * Returns whether the node is one of the two machines and is alive under a different name.
+     */
     boolean isEndedBy(Node node) {
       InetAddress addr = node.addr();
       if (addr == null || node.status() != MemberStatus.ALIVE) {
@@ -101,7 +105,9 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
     }
   }
 
-  /** When the first and the last line about a conflict came, and the longest pause between two. */
+  /**
+   * The times of the first and the last log line about a conflict, and the longest gap between two lines.
+   */
   private record Lines(long first, long last, long pause) {
     Lines then(Lines next) {
       return new Lines(first, next.last, Math.max(pause, next.last - last));
@@ -112,7 +118,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
     }
 
     /**
-     * Returns whether two attempts are missing; the first lines do not tell how often they come.
+     * Returns whether the conflict has expired or two expected join attempts have not occurred. The second test waits for the grace period, because the first lines do not reveal the interval.
      */
     boolean isOver(long now) {
       return now - last >= LASTING.toNanos()
@@ -120,7 +126,9 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
     }
   }
 
-  /** Creates one for an agent that has not answered yet. */
+  /**
+   * Creates a detector for a Serf agent that has not responded yet.
+   */
   public NameConflict(SerfClient client, LongSupplier nanoTime) {
     this.client = client;
     this.nanoTime = nanoTime;
@@ -130,7 +138,8 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   @Override
   public synchronized void reached() {
     reachedAt = nanoTime.getAsLong();
-    if (reader == null || !reader.isAlive()) { // The log survives a restart of the agent.
+    // The log stream survives a restart of the Serf agent.
+    if (reader == null || !reader.isAlive()) {
       reader = new Thread(this::read, "serf-log");
       reader.setDaemon(true);
       reader.start();
@@ -169,7 +178,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
         LogEvent next = log.take();
         if (!(next instanceof LogLine line)) {
           connectedAt = nanoTime.getAsLong();
-          self = client.stats().agentName(); // It may have another one since its restart.
+          self = client.stats().agentName(); // The name may have changed with the restart.
           continue;
         }
         Matcher conflict = LINE.matcher(line.text());
@@ -187,7 +196,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
         }
       }
     } catch (SerfException e) {
-      return; // The agent has another key, or this program ends.
+      return; // The Serf agent has a different key, or this process is stopping.
     }
   }
 
@@ -199,12 +208,16 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
     }
   }
 
-  /** Returns why the agent does not answer, and how to fix it; empty if it has another reason. */
+  /**
+   * Returns an explanation and a remedy if the local Serf agent exits because of a name conflict; otherwise an empty string.
+   */
   public String reason() {
     return reason;
   }
 
-  /** Returns the names that two machines have, as far as the agent of this node has noticed. */
+  /**
+   * Returns a problem for each persistent name conflict that the local Serf agent has logged.
+   */
   public synchronized List<Problem> problems() {
     forgetOld();
     return conflicts.entrySet().stream()
@@ -219,7 +232,9 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
     conflicts.values().removeIf(lines -> lines.isOver(now));
   }
 
-  /** Ends the reader. */
+  /**
+   * Stops the thread that reads the log.
+   */
   @Override
   public void close() {
     LogStream log;

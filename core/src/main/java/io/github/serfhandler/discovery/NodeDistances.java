@@ -16,16 +16,13 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * The round-trip times to the nodes of a view, from the network coordinates of Serf. Not
- * thread-safe.
- *
- * <p>The agent returns one coordinate for each call. So a resident program asks for at most {@link
- * #MAX_CALLS} in a pass, and again after 30 s, or later for more than a thousand nodes. Coordinates
- * change all the time; a distance is kept until it is wrong by more than a quarter and 2 ms, so
- * that files ordered by distance stay the same.
+ * Estimates the round-trip times to the nodes of a view from Serf's network coordinates. Not thread-safe.
+ * <p>The Serf agent returns one coordinate per request. The daemon therefore requests at most {@link #MAX_CALLS} per pass, and refreshes each after 30 s, or later with more than a thousand nodes. Coordinates change constantly, so a distance is updated only when it is off by more than both 25% and 2 ms. This keeps files that are sorted by distance stable.
  */
 public final class NodeDistances {
-  /** The maximum number of calls in a pass; each takes some 0.1 ms. */
+  /**
+   * The maximum number of nodes whose coordinates are requested in one pass; each request takes about 0.1 ms.
+   */
   static final int MAX_CALLS = 100;
 
   private static final long INTERVAL_NANOS = Duration.ofSeconds(30).toNanos();
@@ -38,7 +35,9 @@ public final class NodeDistances {
   private final int maxCalls;
   private final Map<String, Double> distances = new HashMap<>();
 
-  /** The time of the last call for each node, oldest first. */
+  /**
+   * The time of the last request for each node, oldest first.
+   */
   private final LinkedHashMap<String, Long> asked = new LinkedHashMap<>();
 
   private NodeDistances(
@@ -49,8 +48,7 @@ public final class NodeDistances {
   }
 
   /**
-   * Creates one for a resident program.
-   *
+   * Creates an instance for a daemon, which spreads its requests over several passes.
    * @param agent returns the coordinate of a node
    * @param nanoTime a monotonic clock in nanoseconds
    */
@@ -59,15 +57,16 @@ public final class NodeDistances {
     return new NodeDistances(agent, nanoTime, MAX_CALLS);
   }
 
-  /** Creates one for a single pass, which asks for all nodes. */
+  /**
+   * Creates an instance for a single pass, which requests the coordinates of all nodes.
+   */
   public static NodeDistances once(Function<String, Optional<Coordinate>> agent) {
     return new NodeDistances(agent, System::nanoTime, Integer.MAX_VALUE);
   }
 
   /**
-   * Returns the distances that are known, in milliseconds by node.
-   *
-   * @throws io.github.serfhandler.client.SerfException if the agent does not answer
+   * Refreshes the distances that are due, and returns all known distances in milliseconds by node name.
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   Map<String, Double> of(String self, View view) {
     Set<String> shown = new HashSet<>();
@@ -105,7 +104,7 @@ public final class NodeDistances {
     try {
       return node.isEmpty() ? Optional.empty() : agent.apply(node);
     } catch (SerfCommandException e) {
-      return Optional.empty(); // The agent has no coordinates.
+      return Optional.empty(); // The Serf agent provides no coordinates.
     }
   }
 

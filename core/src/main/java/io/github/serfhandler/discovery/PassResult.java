@@ -12,14 +12,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The result of one pass from the members to the files. Immutable.
- *
- * @param snapshot what the files show
- * @param retained the instances that the mass-loss guard began to retain
- * @param updated the files that were written because their content has changed
- * @param failures why files could not be rendered or written; they are unchanged
- * @param withoutInput why files wait for their first configuration; they are unchanged
- * @param nextChange the time until the guard stops to retain an instance; empty if it retains none
+ * The result of one discovery pass, which renders the files from the member list. Immutable.
+ * @param snapshot the data from which the files were rendered
+ * @param retained the instances that the mass-loss guard began to retain in this pass
+ * @param updated the files that were written because their content changed
+ * @param failures error messages for files that could not be rendered or written; these files are unchanged
+ * @param withoutInput messages for files that are waiting for their first configuration; these files are unchanged
+ * @param nextChange the time until the guard next releases a retained instance; empty if it retains none
  */
 public record PassResult(
     Snapshot snapshot,
@@ -28,17 +27,23 @@ public record PassResult(
     List<String> failures,
     List<String> withoutInput,
     Optional<Duration> nextChange) {
-  /** The result before the first pass. */
+  /**
+   * The placeholder result before the first pass.
+   */
   public static final PassResult NONE =
       new PassResult(
           Snapshot.of(View.EMPTY), List.of(), List.of(), List.of(), List.of(), Optional.empty());
 
-  /** The warning for a node that sees nothing. */
+  /**
+   * The warning for a node that neither subscribes to nor observes any product.
+   */
   public static final String NO_PRODUCTS =
       "this node subscribes to nothing and observes nothing, so the files are empty; set the tag"
           + " products of the local agent, or --products";
 
-  /** What to do first on a node for which all others have failed: they probably work. */
+  /**
+   * The first remedy to try on a node that considers all other nodes failed, since those are probably healthy.
+   */
   public static final String CUT_OFF_REMEDY =
       "check its own network, or the key (encrypt_key) of its Serf agent";
 
@@ -51,7 +56,9 @@ public record PassResult(
     withoutInput = List.copyOf(withoutInput);
   }
 
-  /** Returns the same with the results of other files. */
+  /**
+   * Returns a copy that also includes the updates and failures of other files.
+   */
   public PassResult with(List<Path> otherUpdated, List<String> otherFailures) {
     List<Path> allUpdated = new ArrayList<>(updated);
     allUpdated.addAll(otherUpdated);
@@ -70,22 +77,30 @@ public record PassResult(
     return failures.isEmpty();
   }
 
-  /** The name of the local agent. */
+  /**
+   * Returns the name of the local Serf agent.
+   */
   public String agentName() {
     return snapshot.self();
   }
 
-  /** All members that the agent knows, in any state. */
+  /**
+   * Returns all members that the Serf agent knows, in any state.
+   */
   public List<Member> members() {
     return snapshot.catalog().members();
   }
 
-  /** What this node sees. */
+  /**
+   * Returns the service instances that are visible to this node.
+   */
   public View view() {
     return snapshot.view();
   }
 
-  /** Returns a line for each of the first 20 problems, and one that counts the others. */
+  /**
+   * Returns a message for each of the first 20 tag problems, followed by a count of any others.
+   */
   public static List<String> messages(List<TagProblem> problems) {
     List<String> lines = new ArrayList<>();
     for (TagProblem problem : problems.subList(0, Math.min(problems.size(), MAX_LISTED))) {
@@ -98,7 +113,9 @@ public record PassResult(
     return lines;
   }
 
-  /** Returns the warning about instances on nodes that this one has lost; empty without any. */
+  /**
+   * Returns the warning about instances retained because this node lost contact with their nodes; empty if there are none.
+   */
   public Optional<String> retainedMessage() {
     return message(
         "this node has lost most nodes, or all instances of a service, or its Serf agent has just"
@@ -106,7 +123,9 @@ public record PassResult(
         retained.stream().filter(one -> one.cause().isOutOfSight()).toList());
   }
 
-  /** Returns the note about instances that probably return within seconds; empty without any. */
+  /**
+   * Returns the message about instances retained because their Serf agent is probably restarting; empty if there are none.
+   */
   Optional<String> restartMessage() {
     return message(
         "the last instance of a service has left or lost its tags; if Serf is restarting, it"
@@ -125,7 +144,9 @@ public record PassResult(
             + (others > 0 ? " and " + others + " more" : ""));
   }
 
-  /** Returns which files were written, and what they show. */
+  /**
+   * Returns a log message with the names of the updated files and the numbers of instances, products and members.
+   */
   String updatedMessage() {
     List<String> names = new ArrayList<>();
     for (Path file : updated) {

@@ -14,10 +14,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The products that the settings select. Immutable.
- *
- * @param products the products to subscribe to, or {@code *}; empty for those of the local agent's
- *     tag
+ * The products (namespaces) that the settings select for this node. Immutable.
+ * @param products the products to subscribe to, or {@code *}; empty to use the {@code products} tag of the local Serf agent
  * @param observed the products to observe, or {@code *}
  */
 public record ProductSelection(Optional<List<String>> products, List<String> observed) {
@@ -28,10 +26,9 @@ public record ProductSelection(Optional<List<String>> products, List<String> obs
   }
 
   /**
-   * Returns the subscription of an agent.
-   *
-   * @param recent products that {@code *} includes although no node has them now
-   * @throws IllegalArgumentException for an illegal name; the message is one line
+   * Resolves this selection to the subscription of the named Serf agent.
+   * @param recent products that {@code *} includes although no node currently has them
+   * @throws IllegalArgumentException if a name is illegal; the message is one line
    */
   public ProductSubscription subscription(Catalog catalog, String agentName, Set<String> recent) {
     Set<String> all = new TreeSet<>(catalog.products());
@@ -45,17 +42,11 @@ public record ProductSelection(Optional<List<String>> products, List<String> obs
   }
 
   /**
-   * Returns the subscription that a node shows.
-   *
-   * <p>It has the products that are selected now. While these may be {@link #isIncomplete
-   * incomplete}, it also has the last ones.
-   *
-   * <p>The first product is the default one, which a lost tag or a new product must not change. So
-   * the order is: those of the node's own tag (the last ones if it is incomplete), those of the
-   * settings, the last ones, all others by name.
-   *
-   * @param recent products that {@code *} includes although no node has them now
-   * @param last the last products that were complete, in order
+   * Returns the effective subscription from which a node renders its files.
+   * <p>It contains the currently selected products. While that list may be {@link #isIncomplete incomplete}, it also contains the products in {@code last}.
+   * <p>The first product is the default product, which must not change when a tag is lost or a product is added. The order is therefore: the products in the node's own tag (or {@code last} if the list is incomplete), those in the settings, those in {@code last}, and then all others by name.
+   * @param recent products that {@code *} includes although no node currently has them
+   * @param last the last complete list of products, in order
    */
   ProductSubscription subscription(
       Catalog catalog, Node self, Set<String> recent, List<String> last) {
@@ -95,9 +86,7 @@ public record ProductSelection(Optional<List<String>> products, List<String> obs
   }
 
   /**
-   * Returns the last products for the next time: those that the node shows now, unless they are
-   * {@link #isIncomplete incomplete}, or the settings name each one. The default product stays the
-   * first one while no node has it, as it may return.
+   * Returns the product list to save as a fallback for later passes. This is the current list, unless that is {@link #isIncomplete incomplete} or the settings name every product; then {@code last} is returned. The default product stays first even while no node has it, because it may return.
    */
   List<String> remembered(
       Catalog catalog, String agentName, ProductSubscription shown, List<String> last) {
@@ -113,8 +102,7 @@ public record ProductSelection(Optional<List<String>> products, List<String> obs
   }
 
   /**
-   * Returns whether the subscription may be incomplete: the tag {@code products} of the agent is
-   * missing or illegal, or all products are selected and the agent knows no other node.
+   * Returns whether the subscription may be incomplete: the {@code products} tag of the Serf agent is missing or illegal, or all products are selected and the agent knows no other node.
    */
   private boolean isIncomplete(Catalog catalog, String agentName) {
     List<String> subscribed = subscribed(catalog, agentName);

@@ -6,25 +6,24 @@ import io.github.serfhandler.client.SerfException;
 /** Receives the events of a {@link MembershipPoller}, on its thread. Must not throw. */
 public interface SnapshotListener {
 
-  /** The agent answers, for the first time or again. */
+  /**
+   * Called when the Serf agent responds for the first time or after an outage.
+   */
   default void reached() {}
 
   /**
-   * The agent does not answer.
-   *
-   * @param wasReachable true for the first failure after a success, false for each further try
+   * Called when the Serf agent does not respond.
+   * @param wasReachable true for the first failure after a success, false for each failed retry
    */
   default void lost(SerfException reason, boolean wasReachable) {}
 
   /**
-   * The members were read. Called before each {@link #passed}, and before the files are written, so
-   * that those who answer requests do not wait for the disk.
+   * Receives the snapshot of a pass. Called before each {@link #passed} and before the files are written, so that listeners that serve requests do not wait for disk I/O.
    */
   default void read(Snapshot snapshot) {}
 
   /**
-   * The files were checked and updated. Called after each change of the members, and every few
-   * seconds without one.
+   * Called when the files have been checked and updated: after each membership change, and otherwise every few seconds.
    */
   default void passed(PassResult result) {}
 }

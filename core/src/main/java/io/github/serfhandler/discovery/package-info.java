@@ -1,7 +1,5 @@
 /**
- * Polls the local Serf agent and keeps the files of service discovery current. {@link
- * io.github.serfhandler.discovery.MembershipPoller} asks the agent, {@link
- * io.github.serfhandler.discovery.Discovery} turns its members into files.
+ * Keeps the service discovery files up to date. {@link io.github.serfhandler.discovery.MembershipPoller} polls the local Serf agent, and {@link io.github.serfhandler.discovery.Discovery} renders the files from its member list.
  */
 @NullMarked
 package io.github.serfhandler.discovery;

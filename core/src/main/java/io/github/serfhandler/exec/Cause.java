@@ -5,12 +5,8 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * The part of a program's output that says why it failed, for people who do not see its log.
- * Stateless.
- *
- * <p>HAProxy prints five lines about one wrong word; this keeps {@code line 12: unknown keyword
- * 'foo' in 'global' section}. Numbers of processes and times are left out, so that nodes with the
- * same fault have equal texts.
+ * Extracts the cause of a failure from a program's output, for readers who have no access to its log. Stateless.
+ * <p>For example, HAProxy prints five lines about one wrong keyword, which this class reduces to {@code line 12: unknown keyword 'foo' in 'global' section}. Process IDs and timestamps are removed, so that nodes with the same fault report identical text.
  */
 public final class Cause {
   private static final List<String> SIGNS =
@@ -34,13 +30,17 @@ public final class Cause {
           "refused",
           "timed out");
 
-  /** The prefixes of HAProxy, {@code [ALERT] (123) : config : }, and of nginx. */
+  /**
+   * Matches the log prefixes of HAProxy, {@code [ALERT] (123) : config : }, and of nginx.
+   */
   private static final Pattern PREFIX =
       Pattern.compile(
           "^\\[[A-Z]+] +(?:\\S+ )?\\(\\d+\\) : (?:config : )?"
               + "|^(?:nginx: )?(?:\\d{4}/\\d\\d/\\d\\d \\d\\d:\\d\\d:\\d\\d )?\\[[a-z]+] (?:\\d+#\\d+: )?");
 
-  /** A function that was running, which can have any name, as Python and Java print it. */
+  /**
+   * Matches a Python or Java stack frame, whose function name may happen to look like an error.
+   */
   private static final Pattern FRAME = Pattern.compile("^ +(?:File \"|at )");
 
   private static final Pattern PLACE = Pattern.compile("^(?:parsing )?\\[[^]]*:(\\d+)] : ");
@@ -58,7 +58,7 @@ public final class Cause {
       return "";
     }
     int found = index(output);
-    int first = found < 0 ? output.size() - 1 : found; // Most programs give the reason last.
+    int first = found < 0 ? output.size() - 1 : found; // Most programs print the reason last.
     StringBuilder cause = new StringBuilder(output.get(first).strip());
     for (int i = first + 1; i < output.size() && cause.charAt(cause.length() - 1) == ':'; i++) {
       cause.append(' ').append(output.get(i).strip());
@@ -68,10 +68,8 @@ public final class Cause {
   }
 
   /**
-   * Returns the lines without those before the cause, if one of them looks like that. Of other long
-   * texts, the end remains.
-   *
-   * @param max the number of characters that should be enough
+   * Returns the output from the line that looks like the cause onwards. If no line does, returns the tail of the output.
+   * @param max the maximum number of characters in the tail; the last line is always kept
    */
   public static List<String> from(List<String> output, int max) {
     int found = index(output);
@@ -83,7 +81,9 @@ public final class Cause {
     return output.subList(first, output.size());
   }
 
-  /** Returns both ends of a long text: the reason is often the last word. */
+  /**
+   * Shortens a long text by removing its middle, because the reason is often the last word.
+   */
   public static String shorten(String text, int max) {
     int half = max / 2;
     return text.length() <= max
@@ -91,7 +91,9 @@ public final class Cause {
         : text.substring(0, half) + " ... " + text.substring(text.length() - half);
   }
 
-  /** Returns the first line that looks like an error, at best one for people; -1 if none does. */
+  /**
+   * Returns the index of the first line that looks like an error, preferring lines that are neither indented nor JSON; -1 if there is none.
+   */
   private static int index(List<String> output) {
     int detail = -1;
     for (int i = 0; i < output.size(); i++) {
@@ -100,7 +102,7 @@ public final class Cause {
       }
       detail = detail < 0 && isError(output.get(i)) ? i : detail;
     }
-    // Beside the frames of a stack stands code.
+    // In a stack trace, the indented lines are source code and not error messages.
     return output.stream().anyMatch(line -> FRAME.matcher(line).find()) ? -1 : detail;
   }
 

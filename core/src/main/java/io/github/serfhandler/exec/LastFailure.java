@@ -6,8 +6,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * The last failure of one thing, which is logged once and not at each retry. One thread reports it,
- * any may read it.
+ * Tracks the most recent failure of a retried operation, so that it is logged once and not on every retry. One thread reports failures; any thread may read them.
  */
 public final class LastFailure {
   private final BiConsumer<Level, String> log;
@@ -17,24 +16,21 @@ public final class LastFailure {
   private volatile String cause = "";
 
   /**
-   * Creates it without a failure.
-   *
-   * @param retry follows each logged failure: when the work is repeated
+   * Creates a tracker with no failure recorded.
+   * @param retry a suffix for each logged failure that says when the operation will be retried
    */
   public LastFailure(BiConsumer<Level, String> log, String retry) {
     this.log = log;
     this.retry = retry;
   }
 
-  /** Reports a failure. */
   public void report(Level level, String newText) {
     report(level, newText, List.of());
   }
 
   /**
-   * Reports a failure.
-   *
-   * @param printed what a program printed
+   * Records and logs a failure. A repetition of the previous failure is logged at debug level.
+   * @param printed the output of the program that failed
    */
   public void report(Level level, String newText, List<String> printed) {
     boolean repeated = text.equals(newText);
@@ -44,7 +40,9 @@ public final class LastFailure {
     log.accept(repeated ? Level.DEBUG : level, this + retry);
   }
 
-  /** Reports that the work is late, but goes on. */
+  /**
+   * Records and logs that the operation is overdue but still in progress.
+   */
   public void reportLate(String newText) {
     text = newText;
     output = "";
@@ -57,7 +55,9 @@ public final class LastFailure {
     return text.isEmpty();
   }
 
-  /** Reports a success, and returns whether there was a problem. */
+  /**
+   * Clears the failure after a success, and returns whether there was one.
+   */
   @CanIgnoreReturnValue
   public boolean solve() {
     boolean solved = !isSolved();
@@ -67,7 +67,9 @@ public final class LastFailure {
     return solved;
   }
 
-  /** Returns the failure without what a program printed; empty if there is none. */
+  /**
+   * Returns the failure message without the program's output; empty if there is no failure.
+   */
   public String text() {
     return text;
   }
@@ -77,13 +79,17 @@ public final class LastFailure {
     return cause;
   }
 
-  /** Returns the failure with its {@link #cause}: one line that other nodes can show. */
+  /**
+   * Returns the failure message followed by its {@link #cause}, as one line that other nodes can display.
+   */
   public String reason() {
     String line = cause;
     return line.isEmpty() ? text : text + ": " + line;
   }
 
-  /** Returns the failure with what a program printed. */
+  /**
+   * Returns the failure message followed by the program's output.
+   */
   @Override
   public String toString() {
     return text + output;

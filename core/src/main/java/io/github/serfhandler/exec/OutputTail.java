@@ -14,7 +14,9 @@ import java.util.regex.Pattern;
 public final class OutputTail extends OutputStream {
   private static final int MAX_LINE = 500;
 
-  /** Sets a colour, a title or a place on the screen. */
+  /**
+   * Matches a terminal escape sequence, such as one that sets a colour, the title or the cursor position.
+   */
   private static final Pattern ESCAPE =
       Pattern.compile(
           "\\x1b(?:\\[[0-?]*[ -/]*[@-~]|][^\\x07\\x1b]*(?:\\x07|\\x1b\\\\)|[ -/]+[0-~]|[0-Z^_])");
@@ -48,15 +50,12 @@ public final class OutputTail extends OutputStream {
     }
   }
 
-  /** Returns the last bytes. */
   public synchronized byte[] bytes() {
     return Arrays.copyOfRange(last.toByteArray(), Math.max(0, last.size() - capacity), last.size());
   }
 
   /**
-   * Returns lines that are not blank, at most {@code max}, safe for a log, and as a terminal would
-   * show them, but without a display of progress. Of more lines, the errors and the last ones
-   * remain, always with the very last one.
+   * Returns at most {@code max} non-blank lines as a terminal would show them, sanitized for logging and without progress indicators. If there are more lines, error lines and the latest lines are preferred, and the final line is always kept.
    */
   public List<String> lines(int max) {
     List<String> lines = new ArrayList<>();
@@ -77,7 +76,9 @@ public final class OutputTail extends OutputStream {
     return lines;
   }
 
-  /** Returns what is left of a line that was written over; empty for a display of progress. */
+  /**
+   * Returns the text after the last carriage return in a line; empty if the line is a progress indicator.
+   */
   private static String shown(String line) {
     int start = line.lastIndexOf('\r') + 1;
     String last = line.substring(start);

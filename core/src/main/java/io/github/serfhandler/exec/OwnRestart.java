@@ -6,9 +6,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Finds commands that restart the service which has started them, and wait for its end: {@code
- * systemctl restart serf-handler} after a change of its settings. Who waits for such a command, or
- * repeats it after the restart, never comes to an end. Stateless.
+ * Detects child commands that restart or stop serf-handler itself and wait for it to exit, such as {@code systemctl restart serf-handler} after a settings change. Waiting for such a command would deadlock, and running it again after the restart would loop forever. Stateless.
  */
 public final class OwnRestart {
   private static final Set<String> ACTIONS =
@@ -18,20 +16,23 @@ public final class OwnRestart {
 
   private OwnRestart() {}
 
-  /** Returns whether this process only waits for commands that wait for its end. */
+  /**
+   * Returns whether this process has child processes and all of them are waiting for it to exit.
+   */
   public static boolean isAwaited() {
     List<ProcessHandle> programs = ProcessHandle.current().children().toList();
     return !programs.isEmpty() && programs.stream().allMatch(OwnRestart::isPartOf);
   }
 
-  /** Returns whether a program, or one that it has started, restarts this service. */
+  /**
+   * Returns whether a process or one of its descendants is restarting or stopping serf-handler.
+   */
   static boolean isPartOf(ProcessHandle program) {
     return Stream.concat(Stream.of(program), program.descendants()).anyMatch(OwnRestart::restarts);
   }
 
   /**
-   * Has another process read what a program prints. With this process its pipe would end, and the
-   * program with its next line: {@code supervisorctl} between the stop and the start.
+   * Starts a helper process that drains a program's output. Otherwise the pipe would close when this process exits, and the program would die on its next write, for example {@code supervisorctl} between the stop and the start.
    */
   static void keepOutput(Process program) {
     String script =
@@ -41,9 +42,9 @@ public final class OwnRestart {
           new ProcessBuilder("/bin/sh", "-c", script)
               .redirectError(ProcessBuilder.Redirect.DISCARD)
               .start();
-      int unused = reader.getInputStream().read(); // Until it has opened the pipe.
+      int unused = reader.getInputStream().read(); // Blocks until the helper has opened the pipe.
     } catch (IOException e) {
-      return; // Then the program has to do without.
+      return; // The program has to run without the helper.
     }
   }
 

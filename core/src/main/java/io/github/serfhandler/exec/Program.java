@@ -11,29 +11,28 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A program to run. Immutable.
- *
- * @param argv the program and its arguments, which no shell sees
- * @param timeout maximum duration of a run
+ * An external program with its arguments, timeout and environment. Immutable.
+ * @param argv the program and its arguments; no shell interprets them
+ * @param timeout the maximum duration of a run
  * @param environment variables in addition to those of this process
- * @param directory working directory; empty for that of this process
+ * @param directory the working directory; empty for that of this process
  */
 public record Program(
     List<String> argv,
     Duration timeout,
     Map<String, String> environment,
     Optional<Path> directory) {
-  /** Stands for the path of a file that a check reads. */
+  /**
+   * The placeholder for the path of the file that a check command reads.
+   */
   public static final String FILE = "{}";
 
   private static final Pattern IN_SCRIPT = Pattern.compile("'[^']*'|\"\\{}\"|\\{}");
   private static final Pattern OF_OTHERS = Pattern.compile("\\s-exec\\s|\\s-I ?\\{}");
 
   /**
-   * Checks the values.
-   *
-   * @throws IllegalArgumentException if the program cannot be run; the message explains how to fix
-   *     it, in one line
+   * Validates the components.
+   * @throws IllegalArgumentException if the program cannot be run; the one-line message explains how to fix it
    */
   public Program {
     argv = List.copyOf(argv);
@@ -62,7 +61,9 @@ public record Program(
     return new Program(argv, timeout, Map.of(), Optional.empty());
   }
 
-  /** Returns this program with more variables, which replace those of the same names. */
+  /**
+   * Returns a copy with additional environment variables, which override existing ones with the same names.
+   */
   public Program with(Map<String, String> variables) {
     Map<String, String> all = new TreeMap<>(environment);
     all.putAll(variables);
@@ -70,10 +71,8 @@ public record Program(
   }
 
   /**
-   * Returns this program with the path of a file in place of each argument {@value #FILE}. Without
-   * one, the path gets where {@code find} puts it, too: into options such as {@code --config={}},
-   * and into the script of a shell. There, a longer text in single quotes stays, since {@value
-   * #FILE} may belong to jq, and the whole script stays if {@code find} or {@code xargs} need it.
+   * Returns a copy in which the path of a file replaces each argument that is exactly {@value #FILE}.
+   * <p>If there is no such argument, the placeholder is replaced inside arguments, as {@code find} does: in options such as {@code --config={}} and in a shell script. In a script, longer single-quoted strings are left alone, because their {@value #FILE} may belong to jq. The whole script is left alone if it uses the placeholder for {@code find} or {@code xargs}.
    */
   public Program withFile(Path file) {
     return new Program(withFile(argv, file.toString()), timeout, environment, directory);
@@ -101,7 +100,8 @@ public record Program(
   }
 
   private static String inScript(String script, String path) {
-    boolean isWord = path.matches("[\\w./:@%+=,-]*"); // Right also within other quotes.
+    // An unquoted path also works inside the script's own quotes.
+    boolean isWord = path.matches("[\\w./:@%+=,-]*");
     String word = isWord ? path : "'" + path.replace("'", "'\\''") + "'";
     return IN_SCRIPT
         .matcher(script)
@@ -111,12 +111,16 @@ public record Program(
                     found.group().matches("['\"]?\\{}['\"]?") ? word : found.group()));
   }
 
-  /** Returns whether these arguments run the script of a shell, the third of them. */
+  /**
+   * Returns whether the arguments have the form {@code sh -c SCRIPT}, with any shell.
+   */
   public static boolean isShell(List<String> argv) {
     return argv.size() > 2 && argv.get(0).endsWith("sh") && argv.get(1).equals("-c");
   }
 
-  /** Returns this program with another timeout. */
+  /**
+   * Returns a copy with a different timeout.
+   */
   public Program with(Duration newTimeout) {
     return new Program(argv, newTimeout, environment, directory);
   }
@@ -128,7 +132,9 @@ public record Program(
     }
   }
 
-  /** Returns only the path: arguments and variables may hold secrets. */
+  /**
+   * Returns only the program's path, because arguments and variables may contain secrets.
+   */
   @Override
   public String toString() {
     return argv.get(0);

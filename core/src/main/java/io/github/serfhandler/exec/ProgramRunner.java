@@ -20,12 +20,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs programs, each on the thread that calls it. Thread-safe.
- *
- * <p>A run ends when the program exits, even if a process that it left behind still holds its
- * output. At the timeout, or when the calling thread is interrupted, the program and all processes
- * that it started get SIGTERM, and SIGKILL two seconds later. Daemons, whose parent has ended, are
- * not found and keep running. After an interrupt, an {@link OwnRestart} goes on, and has succeeded.
+ * Runs external programs, blocking the calling thread. Thread-safe.
+ * <p>A run ends when the program exits, even if a background process still holds its output pipe. On a timeout, or when the calling thread is interrupted, the program and all its descendants receive SIGTERM, and SIGKILL two seconds later. Daemons whose parent has exited cannot be found and keep running. A command that restarts serf-handler itself ({@link OwnRestart}) is not killed on an interrupt and is reported as successful.
  */
 public class ProgramRunner {
   /** The time from SIGTERM to SIGKILL. */
@@ -33,75 +29,91 @@ public class ProgramRunner {
 
   private static final Duration KILL_TIMEOUT = Duration.ofSeconds(1);
 
-  /** How long output may arrive after the exit, for example that of {@code exec > >(tee log)}. */
+  /**
+   * How long to wait for output after the program has exited, for example from {@code exec > >(tee log)}.
+   */
   private static final Duration OUTPUT_TIMEOUT = Duration.ofMillis(250);
 
-  /** The longest time from the timeout or an interrupt to the end of the call. */
+  /**
+   * The longest time that a call needs to return after a timeout or an interrupt.
+   */
   public static final Duration END = TERM_TIMEOUT.plus(KILL_TIMEOUT).plus(OUTPUT_TIMEOUT);
 
-  /** No input. */
+  /**
+   * Empty standard input.
+   */
   public static final byte[] NOTHING = new byte[0];
 
   private static final int OUTPUT_BYTES = 64 * 1024;
   private static final int OUTPUT_LINES = 5;
   private static final int BUFFER_BYTES = 8 * 1024;
 
-  /** What fits into every pipe, also if the user has too many pipes open. */
+  /**
+   * The minimum capacity of a pipe, even if the user has exceeded the limit on pipe buffers.
+   */
   private static final int MIN_PIPE_BYTES = 4096;
 
-  /** What a shell returns if it cannot start a program. */
+  /**
+   * The exit status of a shell that cannot find a program.
+   */
   private static final int NOT_FOUND = 127;
 
   private static final int KILL_ROUNDS = 5;
 
   private static final long POLL_MILLIS = 10;
 
-  /** How often the caller does something else during a run. */
+  /**
+   * The interval between calls of the {@link Meanwhile} callback.
+   */
   private static final long MEANWHILE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** What {@link #export} has set. */
+  /**
+   * The variables set by {@link #export}.
+   */
   private static volatile Map<String, String> exported = Map.of();
 
-  /** What the thread that waits for a program does from time to time. */
+  /**
+   * A callback that the calling thread runs periodically while it waits for a program.
+   */
   @FunctionalInterface
   public interface Meanwhile {
-    /** Does it; an interrupt ends the program. */
+    /**
+     * Runs the periodic work. Throwing {@code InterruptedException} kills the program.
+     */
     void run() throws InterruptedException;
   }
 
   /**
-   * Sets variables for all programs that this process starts from now on, as {@code export} does in
-   * a shell: Java cannot change its own environment.
+   * Sets environment variables for all programs that this process starts later, like {@code export} in a shell. This is needed because Java cannot change its own environment.
    */
   public static void export(Map<String, String> variables) {
     exported = Map.copyOf(variables);
   }
 
-  /** Creates a runner. */
   public ProgramRunner() {}
 
   /**
-   * Runs a program.
-   *
-   * @param input its standard input, which it may ignore
-   * @throws InterruptedException if the thread was interrupted; all processes have ended then
+   * Runs a program and waits for it to exit.
+   * @param input the program's standard input, which it may ignore
+   * @throws InterruptedException if the thread was interrupted; the program and its descendants have then been killed
    */
   public ProgramResult run(Program program, byte[] input) throws InterruptedException {
     return run(program, input, new OutputTail(OUTPUT_BYTES));
   }
 
-  /** Like {@link #run(Program, byte[])}, and keeps the end of the output also in {@code output}. */
+  /**
+   * Like {@link #run(Program, byte[])}, but also captures the tail of the output in {@code output}.
+   */
   public ProgramResult run(Program program, byte[] input, OutputTail output)
       throws InterruptedException {
     return run(program, input, output, Duration.ZERO, () -> {}, () -> {});
   }
 
   /**
-   * Like {@link #run(Program, byte[])}, but the program may exceed its timeout.
-   *
-   * @param grace by how much
-   * @param overdue is called at the timeout, on this thread
-   * @param meanwhile is called several times a second, on this thread
+   * Like {@link #run(Program, byte[])}, but lets the program exceed its timeout.
+   * @param grace how long the program may keep running after its timeout
+   * @param overdue called on this thread when the timeout expires
+   * @param meanwhile called on this thread several times a second
    */
   public ProgramResult run(
       Program program, byte[] input, Duration grace, Runnable overdue, Meanwhile meanwhile)
@@ -110,11 +122,8 @@ public class ProgramRunner {
   }
 
   /**
-   * Runs a program for a process that ends soon. At the timeout, or when the calling thread is
-   * interrupted, the program is left alone: it may be restarting an application.
-   *
-   * @param keepsOutput whether the result has its output, if there is room for temporary files; a
-   *     program that is left alone then writes it to a deleted one
+   * Runs a program without ever killing it, for a process that is about to exit. On a timeout or an interrupt the program keeps running, because it may be restarting an application.
+   * @param keepsOutput whether to capture the output in a temporary file, if there is space for one; a program that keeps running then writes to a deleted file
    * @throws InterruptedException if the thread was interrupted
    */
   public ProgramResult runOrLeave(Program program, byte[] input, boolean keepsOutput)
@@ -139,7 +148,9 @@ public class ProgramRunner {
     }
   }
 
-  /** Returns a new file; null if the disk is full or read-only: the program matters more. */
+  /**
+   * Creates a temporary output file. Returns null if the disk is full or read-only, because running the program matters more than its output.
+   */
   private static @Nullable Path outputFile() {
     try {
       Path folder = Path.of(System.getProperty("java.io.tmpdir"));
@@ -257,7 +268,9 @@ public class ProgramRunner {
         SafeText.replace(problem.map(text -> "status " + status + ": " + text).orElse(""), ' '));
   }
 
-  /** Returns the reason of the system, without the program's name and the number of the error. */
+  /**
+   * Returns the operating system's error text, without the program name and the error number.
+   */
   private static String reason(IOException e) {
     String reason = String.valueOf((e.getCause() == null ? e : e.getCause()).getMessage());
     // "error=2, REASON", since Java 25 "Exec failed, error: 2 (REASON) ".
@@ -297,9 +310,7 @@ public class ProgramRunner {
   }
 
   /**
-   * Returns the directory in which this process was started if somebody has removed it, and there
-   * is one again: that of a service often is. In a removed one, shells print errors and Java does
-   * not start.
+   * Returns the path of the initial working directory if that directory was deleted and then recreated, as often happens to a service's directory. In a deleted working directory, shells print errors and Java does not start.
    */
   private static Optional<Path> remadeDirectory() {
     try {
@@ -330,7 +341,9 @@ public class ProgramRunner {
                 || name.endsWith("_WATCH_OPTIONS")));
   }
 
-  /** Returns whether a variable describes an event; Serf may have forked this process for one. */
+  /**
+   * Returns whether a variable describes a Serf event. This process inherits such variables if the Serf agent started it as an event handler.
+   */
   private static boolean isOfEvent(String name) {
     return name.startsWith("SERF_SELF_")
         || name.startsWith("SERF_TAG_")
@@ -359,12 +372,8 @@ public class ProgramRunner {
   }
 
   /**
-   * Starts a process and reads its output until no process holds it. The output of a process that
-   * was left behind is discarded, since a closed pipe would kill that process.
-   *
-   * <p>This thread holds the monitor of the stream from the start on. Otherwise the JDK would copy
-   * the pipe into memory after the exit ({@code ProcessImpl.ProcessPipeInputStream}), without end
-   * if a process that was left behind writes fast.
+   * Starts a process and reads its output until every writer has closed the pipe. The output of a leftover background process is read and discarded, because closing the pipe would kill that process.
+   * <p>This thread holds the stream's monitor from the start. Otherwise the JDK would copy the pipe into memory when the process exits ({@code ProcessImpl.ProcessPipeInputStream}), which never ends if a background process writes quickly.
    */
   private static final class OutputReader extends Thread {
     private final ProcessBuilder builder;
@@ -404,14 +413,17 @@ public class ProgramRunner {
           in.close();
         }
       } catch (IOException | RuntimeException | Error e) {
-        boolean unused = started.completeExceptionally(e); // No effect after the start.
+        // Has no effect once the process has started.
+        boolean unused = started.completeExceptionally(e);
       }
     }
   }
 
-  /** Ends a process and all that it started; a second interrupt sends SIGKILL at once. */
+  /**
+   * Terminates a process and its descendants. A further interrupt sends SIGKILL immediately.
+   */
   private static void kill(Process process) {
-    // Collected before the process ends: afterwards its children have another parent.
+    // Collect the descendants first, because they are reparented when the process exits.
     Set<ProcessHandle> tree = new LinkedHashSet<>();
     tree.add(process.toHandle());
     process.descendants().forEach(tree::add);
@@ -432,7 +444,9 @@ public class ProgramRunner {
     }
   }
 
-  /** Removes ended processes from the tree until it is empty or the time is over. */
+  /**
+   * Removes exited processes from the set until it is empty or the timeout expires.
+   */
   private static void awaitEnd(Set<ProcessHandle> tree, Duration timeout)
       throws InterruptedException {
     long end = System.nanoTime() + timeout.toNanos();

@@ -12,8 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds out why a script does not start though it exists: the system says "not found" when it means
- * the program that the first line of the script names. Stateless.
+ * Diagnoses why an existing script does not start. For example, the operating system reports "not found" when the interpreter in the {@code #!} line is missing. Stateless.
  */
 public final class ScriptFile {
   private static final int MAX_LINE = 256;
@@ -24,15 +23,16 @@ public final class ScriptFile {
 
   private ScriptFile() {}
 
-  /** Returns the first word of a shell text if it is a plain name; otherwise empty. */
+  /**
+   * Returns the first word of a shell command if it is a plain name or path; otherwise an empty string.
+   */
   public static String firstWord(String shellText) {
     Matcher word = FIRST_WORD.matcher(shellText);
     return word.matches() ? word.group(1) : "";
   }
 
   /**
-   * Returns why the file that a program consists of, or that its shell text begins with, cannot be
-   * started.
+   * Diagnoses why a program's executable, or the first command of its shell script, cannot be started.
    */
   static Optional<String> problem(Program program) {
     List<String> argv = program.argv();
@@ -46,10 +46,8 @@ public final class ScriptFile {
   }
 
   /**
-   * Returns what is wrong with the first line of a file, and the remedy; empty if that is no
-   * script, or nothing is wrong.
-   *
-   * @param path the directories of programs, as in the variable PATH
+   * Returns what is wrong with the first line of a script, with a remedy; empty if the file is not a script or nothing is wrong.
+   * @param path the search path for programs, in the format of the variable PATH
    */
   public static Optional<String> problem(Path file, String path) {
     String start;
@@ -59,7 +57,7 @@ public final class ScriptFile {
     try (InputStream in = Files.newInputStream(file)) {
       start = new String(in.readNBytes(MAX_LINE), StandardCharsets.ISO_8859_1);
     } catch (IOException e) {
-      return Optional.empty(); // Others report that it cannot be read.
+      return Optional.empty(); // An unreadable file is reported elsewhere.
     }
     if (start.startsWith(BYTE_ORDER_MARK + "#!")) {
       return Optional.of("begins with a byte order mark, which hides its #!; save it without one");

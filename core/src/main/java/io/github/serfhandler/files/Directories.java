@@ -22,11 +22,15 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Makes directories and opens files, safely also where other users may write. */
+/**
+ * Creates directories and opens files in a way that is safe even in directories that other users can write to.
+ */
 public final class Directories {
   private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(10);
 
-  /** One permit for each file that is being opened; a pipe keeps its permit. */
+  /**
+   * Limits concurrent opens. An open that is blocked on a named pipe keeps its permit.
+   */
   private static final Semaphore OPENING = new Semaphore(64);
 
   private static final Set<OpenOption> READ =
@@ -35,8 +39,7 @@ public final class Directories {
   private Directories() {}
 
   /**
-   * Makes a directory and its parents if they are missing. What root makes in a directory of
-   * another user belongs to that user.
+   * Creates a directory and any missing parents. A directory that root creates inside another user's directory is given to that user.
    */
   static void make(SafePath directory) throws IOException {
     Optional<FileStat> existing = FileStat.of(directory.file());
@@ -50,16 +53,15 @@ public final class Directories {
         own.makeDirectory(directory.file().getFileName());
       }
     } else {
-      // Not createDirectory, since another process may be faster.
+      // Unlike createDirectory, this tolerates another process creating the directory first.
       Files.createDirectories(directory.file());
     }
     sync(parent.file());
   }
 
   /**
-   * Opens a regular file, but no link. Makes the file and its directory if they are missing.
-   *
-   * @param mode of a new file, for example {@code rw-------}
+   * Opens a regular file, refusing a symbolic link. Creates the file and its directory if they are missing.
+   * @param mode the permissions of a new file, for example {@code rw-------}
    */
   public static FileChannel open(Path file, String mode, Set<OpenOption> options)
       throws IOException {
@@ -77,19 +79,20 @@ public final class Directories {
     }
   }
 
-  /** Opens an existing regular file for reading, but no link. */
+  /**
+   * Opens an existing regular file for reading, refusing a symbolic link.
+   */
   public static FileChannel openToRead(Path file) throws IOException {
     SafePath path = SafePath.ofEntry(file);
-    // What only this user can change needs no further look, which takes longer than reading it.
+    // Skip the further checks if no other user can change the path; they take longer than the read.
     return !path.shared() && Files.isRegularFile(path.file(), LinkOption.NOFOLLOW_LINKS)
         ? FileChannel.open(path.file(), READ)
         : open(path, Set.of(StandardOpenOption.READ));
   }
 
   /**
-   * Returns the path of a directory without symbolic links.
-   *
-   * @throws IOException if it is missing, or another user made a link on the way
+   * Returns the path of a directory with symbolic links resolved.
+   * @throws IOException if the directory is missing or the path contains a link of another user
    */
   public static Path real(Path directory) throws IOException {
     return SafePath.of(directory).file().toRealPath(LinkOption.NOFOLLOW_LINKS);
@@ -98,11 +101,15 @@ public final class Directories {
   /** An operation on a file. */
   @FunctionalInterface
   interface Operation<T> {
-    /** Does it with this path of the file. */
+    /**
+     * Applies the operation to the file at the given path.
+     */
     T apply(Path file) throws IOException;
   }
 
-  /** Does something with an entry of a directory that other users cannot redirect. */
+  /**
+   * Applies an operation to a directory entry, through a path that other users cannot redirect.
+   */
   static <T> T with(Path file, Operation<T> operation) throws IOException {
     SafePath path = SafePath.ofEntry(file);
     if (!path.shared() || !Files.exists(path.file(), LinkOption.NOFOLLOW_LINKS)) {
@@ -130,7 +137,7 @@ public final class Directories {
     if (stat.isLink()) {
       throw SafePath.untrustedLink(file);
     } else if (!stat.isRegular() && !stat.isDirectory()) {
-      throw FileStat.problem(file, "it is a device, pipe or socket"); // A pipe would block.
+      throw FileStat.problem(file, "it is a device, pipe or socket"); // Opening a pipe would block.
     } else if (stat.links() > 1 && !options.equals(Set.of(StandardOpenOption.READ))) {
       FileStat parent = FileStat.read(SafePath.parent(file));
       if (!parent.isTrusted() && parent.uid() != stat.uid()) {
@@ -140,8 +147,7 @@ public final class Directories {
   }
 
   /**
-   * Opens a file that another user can replace by a pipe at any moment. Opening a pipe blocks until
-   * somebody opens its other end, and nothing interrupts that, so another thread does it.
+   * Opens a file that another user could replace with a named pipe at any moment. Opening a pipe blocks uninterruptibly until its other end is opened, so a separate thread opens the file.
    */
   static FileChannel openWithTimeout(Path file, Set<OpenOption> options, Duration timeout)
       throws IOException {
@@ -180,7 +186,9 @@ public final class Directories {
     }
   }
 
-  /** Makes new names in a directory durable. */
+  /**
+   * Calls fsync on a directory, which makes its new entries durable.
+   */
   static void sync(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory.resolve("."), StandardOpenOption.READ)) {
       channel.force(true);

@@ -14,26 +14,30 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Mode and owner of a file. Immutable. What is empty stays as it is, or is the default of a new
- * file.
- *
- * @param mode permission bits, 0 to 07777
- * @param owner a name or number
- * @param group a name or number
+ * The desired mode, owner and group of a file. Immutable. An empty component leaves the attribute unchanged, or at its default for a new file.
+ * @param mode the permission bits, 0 to 07777
+ * @param owner a user name or numeric ID
+ * @param group a group name or numeric ID
  */
 public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<String> group) {
-  /** Changes nothing. */
+  /**
+   * Leaves mode, owner and group unchanged.
+   */
   public static final FileAccess AS_IT_IS =
       new FileAccess(OptionalInt.empty(), Optional.empty(), Optional.empty());
 
   private static final LinkOption NO_LINK = LinkOption.NOFOLLOW_LINKS;
 
-  /** Returns only a mode. */
+  /**
+   * Returns an instance that sets only the mode.
+   */
   public static FileAccess mode(int mode) {
     return new FileAccess(OptionalInt.of(mode), Optional.empty(), Optional.empty());
   }
 
-  /** Returns whether a file exists that not every user may read. */
+  /**
+   * Returns whether a file exists and is not world-readable.
+   */
   public static boolean isPrivate(Path file) {
     try {
       return (FileStat.read(file).permissions() & 0004) == 0;
@@ -42,7 +46,9 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
     }
   }
 
-  /** Returns the mode of a file without the rights of all users; 0600 if it cannot be read. */
+  /**
+   * Returns the mode of a file without the permission bits for others; 0600 if the mode cannot be read.
+   */
   public static int withoutOthers(Path file) {
     try {
       return FileStat.read(file).permissions() & ~0007;
@@ -52,9 +58,8 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
   }
 
   /**
-   * Checks before a file is written that this machine has its owner and group.
-   *
-   * @throws StoreException if it has not
+   * Verifies, before a file is written, that the desired owner and group exist on this machine.
+   * @throws StoreException if one of them does not exist
    */
   public void requireOwners(Path file) {
     try {
@@ -65,11 +70,13 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
   }
 
   /** Returns whether this is {@link #AS_IT_IS}. */
-  boolean isAsItIs() { // Java's own method needs 10 ms for its first call in a process.
+  boolean isAsItIs() { // The first call of a record's generated equals takes 10 ms.
     return mode.isEmpty() && owner.isEmpty() && group.isEmpty();
   }
 
-  /** Returns whether a file, which is no link, has all of it. */
+  /**
+   * Returns whether a file already has the desired mode, owner and group. The path must not be a symbolic link.
+   */
   public boolean isSet(Path file) throws IOException {
     if (mode.isPresent() && mode.getAsInt() != permissions(file)) {
       return false;
@@ -83,8 +90,7 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
   }
 
   /**
-   * Applies it to a file, which is no link. At no moment does the file allow more than before and
-   * after.
+   * Sets the mode, owner and group of a file, which must not be a symbolic link. No intermediate state grants more access than the old and the new state.
    */
   void apply(Path file) throws IOException {
     if (isAsItIs()) {
@@ -110,13 +116,15 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
     }
   }
 
-  /** Returns the wanted group and owner by the names of their attributes. */
+  /**
+   * Returns the desired group and owner, keyed by file attribute name.
+   */
   private Map<String, UserPrincipal> owners(Path file) throws IOException {
     Map<String, UserPrincipal> owners = new LinkedHashMap<>();
     UserPrincipalLookupService names = file.getFileSystem().getUserPrincipalLookupService();
     String wanted = "";
     try {
-      // The group first: who gives a file away cannot change its group afterwards.
+      // Set the group first, because a user cannot change it after giving the file away.
       if (group.isPresent()) {
         wanted = "group " + group.get();
         owners.put("posix:group", names.lookupPrincipalByGroupName(group.get()));

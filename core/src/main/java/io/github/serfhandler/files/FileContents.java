@@ -10,7 +10,9 @@ import java.util.Set;
 
 /** Reads, compares and writes the bytes of files. */
 final class FileContents {
-  /** The JDK keeps a direct buffer as large as the largest read or write of each thread. */
+  /**
+   * Limits the size of one read or write, because the JDK caches a direct buffer of the largest size used by each thread.
+   */
   private static final int CHUNK = 64 * 1024;
 
   private static final int PIECE = 2 * 1024;
@@ -25,7 +27,7 @@ final class FileContents {
       }
       ByteBuffer found = ByteBuffer.wrap(read(channel, bytes.remaining()));
       int start = bytes.position();
-      // In pieces: Java compiles what is called often, which a single run of members needs.
+      // Compare in small pieces, so that the JIT compiles the comparison within a single run of the members command.
       for (int i = 0; i < found.limit(); i += PIECE) {
         int length = Math.min(PIECE, found.limit() - i);
         if (!found.slice(i, length).equals(bytes.slice(start + i, length))) {
@@ -34,11 +36,14 @@ final class FileContents {
       }
       return true;
     } catch (AccessDeniedException | NoSuchFileException e) {
-      return false; // Write it where it can be written but not read, or was deleted meanwhile.
+      // The file is unreadable or was just deleted. It may still be writable, so treat it as different.
+      return false;
     }
   }
 
-  /** Reads the first bytes of a file, which must have that many. */
+  /**
+   * Reads exactly {@code count} bytes, and fails if the file is shorter.
+   */
   static byte[] read(FileChannel channel, int count) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(count);
     while (bytes.hasRemaining()) {
@@ -62,8 +67,7 @@ final class FileContents {
   }
 
   /**
-   * Replaces the content of an open file. Writes the longer part first, so that a full disk is
-   * noticed while all old bytes are still there.
+   * Overwrites an open file in place. The part beyond the old length is written first, so that a full disk is detected while the old content is still intact.
    */
   static void overwrite(FileChannel channel, ByteBuffer bytes) throws IOException {
     long oldSize = channel.size();

@@ -10,25 +10,20 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A file to keep current, and what the programs that read it need. Use each spec in one place only:
- * its renderer and its live update may have state.
- *
- * @param path where the file is
- * @param renderer makes its content
- * @param block the name of the block that is rendered, possibly empty, if the rest of the file
- *     belongs to somebody else
- * @param inPlace whether an existing file is overwritten, so that it keeps its inode
- * @param access its mode and owner
- * @param checkFrame returns the content of a complete file that includes the new one, for a check
- *     that needs one
- * @param check checks a new file, {@link Program#FILE}, before it replaces the old one
- * @param reload makes the readers of the file read it again
- * @param live updates the running reader, so that it need not reload for each change
- * @param waits how long a change waits for more changes
- * @param logsOutput whether to log what a failed check or reload printed
- * @param spread the time over which the nodes distribute their reloads; zero to reload at once
- * @param isPlain whether each pass of discovery writes it, and waits for it: only for formats and
- *     directories of serf-handler itself, which are never slow
+ * Describes a generated file and how the programs that read it are updated. Use each instance in one place only, because its renderer and its live update may be stateful.
+ * @param path the location of the file
+ * @param renderer produces the content
+ * @param block present if serf-handler manages only one block of the file; the value is the block's name, which may be empty
+ * @param inPlace whether an existing file is overwritten in place, so that it keeps its inode
+ * @param access the file's mode and owner
+ * @param checkFrame given the path of the new file, returns the content of a wrapper file that includes it, for a check that cannot validate a fragment
+ * @param check validates the new file, passed as {@link Program#FILE}, before it replaces the old one
+ * @param reload makes the programs that read the file reload it
+ * @param live updates the running program directly, so that it need not reload for each change
+ * @param waits the debounce delay for changes
+ * @param logsOutput whether to log the output of a failed check or reload
+ * @param spread the period over which the nodes stagger their reloads; zero to reload immediately
+ * @param isPlain whether each discovery pass writes the file synchronously; only for serf-handler's own formats and directories, which are never slow
  */
 public record FileSpec(
     Path path,
@@ -45,12 +40,16 @@ public record FileSpec(
     Duration spread,
     boolean isPlain) {
 
-  /** Begins the spec of a file that shows what the renderer makes, without anything else. */
+  /**
+   * Returns a builder for a file with the renderer's output and no other options.
+   */
   public static Builder of(Path path, Renderer renderer) {
     return new Builder(path, renderer);
   }
 
-  /** Returns {@link #isPlain} files of these formats, each with its default name in a directory. */
+  /**
+   * Returns a {@link #isPlain plain} file for each renderer, with the renderer's default file name in the given directory.
+   */
   public static List<FileSpec> plain(Path folder, Renderer... renderers) {
     List<FileSpec> files = new ArrayList<>(renderers.length);
     for (Renderer renderer : renderers) {
@@ -61,17 +60,23 @@ public record FileSpec(
     return List.copyOf(files);
   }
 
-  /** Returns whether only one block of the file is ours. */
+  /**
+   * Returns whether serf-handler manages only one block of the file.
+   */
   public boolean isBlock() {
     return block.isPresent();
   }
 
-  /** Returns whether changes are written at once, without a check or a reload. */
+  /**
+   * Returns whether changes are written immediately, without a check, a reload or a live update.
+   */
   public boolean isSimple() {
     return check.isEmpty() && reload.isEmpty() && live.isEmpty() && waits.isNone();
   }
 
-  /** Returns whether what its programs print must not be in the log. */
+  /**
+   * Returns whether the output of the check and reload commands must be kept out of the log.
+   */
   public boolean hidesOutput() {
     return !logsOutput || renderer.isSecret();
   }
@@ -82,8 +87,7 @@ public record FileSpec(
   }
 
   /**
-   * Builds a {@link FileSpec}. By default, a change waits as {@link DebounceDelay#DEFAULT} says if
-   * there is a check, a reload or a live update. Not thread-safe.
+   * Builds a {@link FileSpec}. If the file has a check, a reload or a live update, the debounce delay defaults to {@link DebounceDelay#DEFAULT}. Not thread-safe.
    */
   public static final class Builder {
     private final Path path;

@@ -16,10 +16,14 @@ import java.util.Optional;
  * @param links the number of its hard links
  */
 record FileStat(int mode, int uid, int gid, long size, int links) {
-  /** Permission bits that let everybody write. */
+  /**
+   * The write permission bit for others.
+   */
   static final int OTHERS = 0002;
 
-  /** Permission bits that let the group or everybody write. */
+  /**
+   * The write permission bits for the group and for others.
+   */
   static final int GROUP_OR_OTHERS = 0022;
 
   private static final int TYPE = 0170000;
@@ -43,7 +47,9 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
     return USER == 0;
   }
 
-  /** Reads the attributes of a file, or of a link itself; empty if there is none. */
+  /**
+   * Reads the attributes of a file without following a symbolic link; empty if the file does not exist.
+   */
   static Optional<FileStat> of(Path path) throws IOException {
     try {
       return Optional.of(read(path, LinkOption.NOFOLLOW_LINKS));
@@ -63,9 +69,8 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
   }
 
   /**
-   * Returns what {@link #access} has returned; empty if it is none.
-   *
-   * @param text of a file that does not exist any more
+   * Parses a string produced by {@link #access}; empty if it is malformed.
+   * @param text the saved attributes of a file that has since been removed
    */
   static Optional<FileStat> ofAccess(String text) {
     int owner = text.indexOf(' ') + 1;
@@ -83,7 +88,9 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
     }
   }
 
-  /** Returns mode, owner and group as a text to be saved. */
+  /**
+   * Serializes the mode, owner and group for storage.
+   */
   String access() {
     // A formatter would take longer to load than the whole update.
     return Integer.toOctalString(permissions()) + " " + uid + " " + gid;
@@ -96,7 +103,9 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
     throw new IOException("the file system has no attribute " + name);
   }
 
-  /** Returns an exception whose message is the reason. */
+  /**
+   * Returns an exception for a file with the given reason.
+   */
   static FileSystemException problem(Path file, String reason) {
     return new FileSystemException(file.toString(), null, reason);
   }
@@ -122,7 +131,9 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
     return uid == USER;
   }
 
-  /** Returns whether it belongs to root or to this user. */
+  /**
+   * Returns whether the file is owned by root or the current user.
+   */
   boolean isTrusted() {
     return uid == 0 || uid == USER;
   }
@@ -134,32 +145,34 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
 
   /**
    * Returns whether other users can replace an entry of this directory.
-   *
-   * @param entry empty for one that this user is about to create
-   * @param writers {@link #OTHERS} or {@link #GROUP_OR_OTHERS}
+   * @param entry the entry's attributes; empty for an entry that the current user is about to create
+   * @param writers the permission bits that count as write access for other users: {@link #OTHERS} or {@link #GROUP_OR_OTHERS}
    */
   boolean othersCanReplace(Optional<FileStat> entry, int writers) {
     boolean isProtected = (mode & STICKY) != 0 && (entry.isEmpty() || entry.get().isTrusted());
     return !isTrusted() || ((mode & writers) != 0 && !isProtected);
   }
 
-  /** Returns whether this user can create files in this directory, but not replace this entry. */
+  /**
+   * Returns whether this directory's sticky bit prevents the current user from replacing the entry.
+   */
   boolean forbidsToReplace(FileStat entry) {
     return (mode & STICKY) != 0 && !isRoot() && !isOwn() && !entry.isOwn();
   }
 
   /**
-   * Gives a new file the owner and group of this one; returns whether it has both now.
-   *
-   * @param now the attributes of the new file
+   * Copies this owner and group to a new file, and returns whether the file has both afterwards.
+   * @param now the current attributes of the new file
    */
   boolean giveOwnerTo(Path file, FileStat now) {
-    // Group first: users may give a file to a group of theirs, but not to another user.
+    // Set the group first: users may change it to one of their groups, but may not change the owner.
     boolean hasGroup = setIfChanged(file, "unix:gid", gid, now.gid);
     return setIfChanged(file, "unix:uid", uid, now.uid) && hasGroup;
   }
 
-  /** Returns false if that is not permitted. */
+  /**
+   * Sets an attribute unless it already has the value. Returns false if the change is not permitted.
+   */
   static boolean setIfChanged(Path file, String attribute, int value, int present) {
     if (value == present) {
       return true;

@@ -13,21 +13,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * Reads and writes whole files on a POSIX system. Thread-safe, and safe beside other processes that
- * write the same files: a reader always sees a complete file, and the last writer wins. What is
- * impossible throws a {@link StoreException}; the file is then unchanged.
- *
- * <p>A write leaves a file alone that already has the content. Otherwise it fills a temporary file
- * in the same directory, syncs it, renames it to the target and syncs the directory. It keeps mode,
- * owner, access control list and other attributes, but not other hard links. Missing directories
- * are made.
- *
- * <p>A symbolic link stays, and the file that it points to is replaced. Only links that root or
- * this user made are followed, and other users of a shared directory cannot redirect a write.
- *
- * <p>A file that cannot be renamed to is overwritten in place: a mount point, such as {@code
- * /etc/hosts} in a container, or a file in a directory that is not writable. Then a reader may see
- * a mixture for a moment, and a crash in that moment leaves it.
+ * Reads and atomically writes whole files on a POSIX system. Thread-safe, and safe when other processes write the same files: a reader always sees a complete file, and the last writer wins. A failed operation throws {@link StoreException} and leaves the file unchanged.
+ * <p>A write does nothing if the file already has the content. Otherwise it fills a temporary file in the same directory, syncs it, renames it to the target and syncs the directory. It preserves the mode, owner, access control list and other attributes, but not other hard links. Missing directories are created.
+ * <p>A symbolic link is preserved, and the file that it points to is replaced. Only links owned by root or the current user are followed, and other users of a shared directory cannot redirect a write.
+ * <p>A file that cannot be replaced by a rename is overwritten in place. This applies to a mount point, such as {@code /etc/hosts} in a container, and to a file in a directory that is not writable. A reader may then briefly see a mix of old and new content, and a crash at that moment leaves the mix behind.
  */
 public final class FileStore {
   private static final StagedFile.Options TEMPORARY =
@@ -39,9 +28,8 @@ public final class FileStore {
 
   /**
    * Creates a store.
-   *
-   * @param clock for the age of temporary files
-   * @param warnings receives one-line warnings, each once for a file, on the writing thread
+   * @param clock used to determine the age of temporary files
+   * @param warnings receives one-line warnings on the writing thread, each once per file
    */
   public FileStore(Clock clock, Consumer<String> warnings) {
     this.warnings = warnings;
@@ -58,7 +46,9 @@ public final class FileStore {
     return write(file, bytes, FileAccess.AS_IT_IS);
   }
 
-  /** The same, and sets mode and owner, which counts as an update. */
+  /**
+   * Makes the file contain exactly the remaining bytes of the buffer, and sets its mode and owner. A change of mode or owner alone also counts as an update.
+   */
   public WriteResult write(Path file, ByteBuffer bytes, FileAccess access) {
     WriteBatch batch = batch();
     WriteResult result = batch.write(file, bytes, access);
@@ -67,8 +57,7 @@ public final class FileStore {
   }
 
   /**
-   * The same without waiting for the disk: after a crash of the machine, the file may be old, empty
-   * or missing. For what is of no use then, or before a {@link #sync}.
+   * Writes a file without fsync, so after a machine crash it may be outdated, empty or missing. Use this for data that is worthless after a crash, or call {@link #sync} later.
    */
   public WriteResult writeUnsynced(Path file, byte[] bytes, FileAccess access) {
     return batch()
@@ -78,7 +67,9 @@ public final class FileStore {
             new StagedFile.Options(access, false, false, false, "", /* synced= */ false));
   }
 
-  /** Waits until a file that was written unsynced is on the disk. */
+  /**
+   * Makes a file durable that was written with {@link #writeUnsynced}.
+   */
   void sync(Path file) {
     try (FileChannel channel =
         Directories.open(SafePath.of(file), Set.of(StandardOpenOption.READ))) {
@@ -89,17 +80,16 @@ public final class FileStore {
     }
   }
 
-  /** Begins changes whose directories are synced together. */
+  /**
+   * Starts a batch of changes whose directories are synced together.
+   */
   public WriteBatch batch() {
     return new WriteBatch(this);
   }
 
   /**
-   * Writes the new content beside the file, to replace it later. Empty if the file already has this
-   * content and access.
-   *
-   * <p>The staged file has the mode and owner of the target. For a file in a directory that is not
-   * writable, it is a private file in the directory for temporary files.
+   * Writes new content next to a file, so that it can replace the file later. Returns empty if the file already has this content, mode and owner.
+   * <p>The staged file has the mode and owner of the target. If the target's directory is not writable, the staged file is a private file in the system's temporary directory.
    */
   public Optional<StagedFile> stage(Path file, ByteBuffer bytes, StagedFile.Options options) {
     try {
@@ -116,16 +106,17 @@ public final class FileStore {
   }
 
   /**
-   * Writes a temporary file that only this user can read, for a program. Closing it removes it.
-   *
-   * @param name a file that never exists; the temporary one is beside it and has its extension
+   * Writes a temporary file for an external program, readable only by the current user. Closing the result deletes the file.
+   * @param name a path that must not exist; the temporary file is created in the same directory with the same extension
    */
   public StagedFile temporary(Path name, byte[] bytes) {
     return stage(name, ByteBuffer.wrap(bytes), TEMPORARY)
         .orElseThrow(() -> new IllegalStateException(name + " exists"));
   }
 
-  /** Makes missing directories, and returns where the path leads to. */
+  /**
+   * Resolves the path of a file that is about to be written, and creates missing directories.
+   */
   private static SafePath target(Path file) throws IOException {
     SafePath target = SafePath.of(file);
     Optional<FileStat> existing = FileStat.of(target.file());
@@ -140,9 +131,7 @@ public final class FileStore {
   }
 
   /**
-   * Returns mode and owner of a file, to be saved for a later one in its place, see {@link
-   * WriteBatch#write(Path, ByteBuffer, FileAccess, String)}; empty if it is missing or no regular
-   * file.
+   * Returns the serialized mode and owner of a file, so that {@link WriteBatch#write(Path, ByteBuffer, FileAccess, String)} can restore them when the file is recreated; empty if it is missing or not a regular file.
    */
   public static String access(Path file) {
     try {
@@ -152,7 +141,9 @@ public final class FileStore {
     }
   }
 
-  /** Makes missing directories for a file. Only a regular file may be in its place. */
+  /**
+   * Creates the missing parent directories of a file. Fails if the path exists and is not a regular file.
+   */
   public void prepare(Path file) {
     try {
       SafePath unused = target(file);
@@ -162,15 +153,16 @@ public final class FileStore {
   }
 
   /**
-   * Returns the copies of files that somebody else wrote.
-   *
-   * @param ownFolder the folder for files of serf-handler itself
+   * Returns a manager for backups of files that serf-handler did not write.
+   * @param ownFolder the state directory of serf-handler
    */
   public Originals originals(Path ownFolder) {
     return new Originals(this, ownFolder);
   }
 
-  /** Copies a file beside itself before it is replaced, and returns the copy. */
+  /**
+   * Backs up a file in its own directory before it is replaced, and returns the path of the backup.
+   */
   public Path copyBeside(Path file) {
     try {
       return Originals.copy(file, file, true);
@@ -179,7 +171,9 @@ public final class FileStore {
     }
   }
 
-  /** Reads a file of at most so many bytes; empty if it does not exist. */
+  /**
+   * Reads a whole file, and fails if it is larger than {@code maxBytes}. Returns empty if it does not exist.
+   */
   public Optional<byte[]> read(Path file, int maxBytes) {
     try (FileChannel channel =
         Directories.open(SafePath.of(file), Set.of(StandardOpenOption.READ))) {
@@ -195,7 +189,9 @@ public final class FileStore {
     }
   }
 
-  /** Reads the first bytes of a file, but not through a link; empty if it does not exist. */
+  /**
+   * Reads up to {@code maxBytes} from the start of a file, which must not be a symbolic link. Returns empty if it does not exist.
+   */
   public Optional<Part> readStart(Path file, int maxBytes) {
     try (FileChannel channel = Directories.openToRead(file)) {
       long size = channel.size();
@@ -212,7 +208,9 @@ public final class FileStore {
     return temps;
   }
 
-  /** Warns about a file, once for each file. */
+  /**
+   * Emits a warning, unless this method has already warned about the file.
+   */
   void warnOnce(Path file, String text) {
     if (warned.add(file)) {
       warn(file, text);
@@ -224,11 +222,11 @@ public final class FileStore {
   }
 
   /**
-   * The first bytes of a file. Immutable, if nobody changes the array.
-   *
+   * The first bytes of a file. Immutable, provided that callers do not modify the array.
    * @param size the size of the whole file in bytes
    */
-  @SuppressWarnings("ArrayRecordComponent") // Never compared; a copy of a megabyte would cost.
+  // Never compared, and copying a megabyte would be expensive.
+  @SuppressWarnings("ArrayRecordComponent")
   public record Part(byte[] bytes, long size) {
     /** Returns whether this is the whole file. */
     public boolean isWhole() {

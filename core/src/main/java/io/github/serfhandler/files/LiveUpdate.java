@@ -11,18 +11,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Updates a running program, so that it need not reload for each change of its file. Confined to
- * one thread.
+ * Applies changes directly to a running program, so that it need not reload each time its file changes. Confined to one thread.
  */
 public interface LiveUpdate {
   /**
-   * The state of the program after an update. Immutable.
-   *
-   * @param needsReload whether the program must read its file again
-   * @param again when to update again even without a change, for example while connections are
-   *     drained
-   * @param done what was changed, in a few words for the log; empty for nothing
-   * @param unreached what the program does not reach
+   * The outcome of a live update. Immutable.
+   * @param needsReload whether the program must still reload its file
+   * @param again the delay after which to update again even without a change, for example while connections are draining
+   * @param done a short description of the changes for the log; empty if nothing changed
+   * @param unreached the instances that the program cannot reach
    */
   record Result(
       boolean needsReload, Optional<Duration> again, String done, List<Unreached> unreached) {
@@ -37,18 +34,15 @@ public interface LiveUpdate {
   }
 
   /**
-   * Makes the running program follow the snapshot, which its file already shows. May be called with
-   * the same snapshot again.
-   *
+   * Brings the running program in line with a snapshot that its file already reflects. May be called repeatedly with the same snapshot.
    * @throws LiveUpdateException if the program cannot be reached
    */
   Result update(Snapshot snapshot) throws LiveUpdateException, InterruptedException;
 
   /**
-   * Asks the running program which instances of a service get no requests from it. Changes nothing.
-   *
+   * Asks the running program which instances of a service are out of rotation. Changes nothing.
    * @param product the product of the service
-   * @return the reason of each such instance, with the remedy
+   * @return the reason and the remedy for each such instance
    * @throws LiveUpdateException if the program cannot be reached
    */
   default Map<Instance, Problem> unused(
@@ -57,7 +51,9 @@ public interface LiveUpdate {
     return Map.of();
   }
 
-  /** A running program cannot be updated. The message is one line that explains how to fix it. */
+  /**
+   * Thrown when a running program cannot be updated. The message is one line that explains how to fix it.
+   */
   class LiveUpdateException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -72,7 +68,9 @@ public interface LiveUpdate {
     }
   }
 
-  /** The program has ended, so it uses no service. It reads its file when it starts. */
+  /**
+   * Thrown when the program has exited and therefore sends no traffic to any service. It reads its file when it starts.
+   */
   final class NotRunningException extends LiveUpdateException {
     private static final long serialVersionUID = 1L;
 
@@ -82,7 +80,9 @@ public interface LiveUpdate {
     }
   }
 
-  /** The program has probably not started; but one that runs with an older file uses services. */
+  /**
+   * Thrown when the program's socket does not exist. The program has probably not started, but it may be running with an older file and still be sending traffic to services.
+   */
   final class NoSocketException extends LiveUpdateException {
     private static final long serialVersionUID = 1L;
 

@@ -20,15 +20,17 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Copies files that somebody else wrote, before serf-handler replaces them for the first time. A
- * list in the folder of serf-handler has the paths of its own files. Thread-safe, and safe beside
- * other processes.
+ * Backs up files that serf-handler did not write, before it replaces them for the first time. A list in the state directory records the paths of the files that serf-handler has written. Thread-safe, and safe to use from several processes.
  */
 public final class Originals {
-  /** The name of the list. */
+  /**
+   * The name of the file that lists the files written by serf-handler.
+   */
   static final String LIST = "written";
 
-  /** Added to the name of the file. No program reads files with this extension. */
+  /**
+   * The suffix of a backup file. No program reads files with this extension.
+   */
   static final String ENDING = ".before-serf-handler";
 
   private static final int MAX_COPIES = 99;
@@ -45,8 +47,7 @@ public final class Originals {
   }
 
   /**
-   * Returns the name of a block for the process with this folder alone, where several keep one in
-   * the same file: its configuration directory.
+   * Returns a block name that is unique to this state directory: the path of its configuration directory. The name is used when several processes manage blocks in the same file.
    */
   public String blockName() {
     return blockName(list.resolve("../.."));
@@ -58,13 +59,13 @@ public final class Originals {
   }
 
   /**
-   * Copies a file if necessary. Call this before it is replaced; without a copy it must stay.
-   *
-   * @param replaces whether the file gets a new inode, so that a hard link is a copy
+   * Backs up a file if serf-handler did not write it. Call this before replacing the file, and do not replace it if the call fails.
+   * @param replaces whether the file will get a new inode, so that a hard link suffices as the backup
    */
   public synchronized void keep(Path target, boolean replaces) {
     try {
-      if (!written.isEmpty() && Files.notExists(list)) { // Somebody has removed our folder.
+      // The state directory was deleted, so rebuild the list.
+      if (!written.isEmpty() && Files.notExists(list)) {
         for (Path own : written) {
           boolean unused = append(line(SafePath.of(own).file()));
         }
@@ -76,13 +77,14 @@ public final class Originals {
       if (!isListed(file)) {
         Optional<FileStat> existing = FileStat.of(file);
         boolean isForeign = existing.isPresent() && existing.get().size() > 0;
-        // Without a list, each process would make another copy.
+        // If the list is not writable, back up only once; otherwise every process would make another backup.
         if (isForeign && (append("") || !Files.exists(copyName(file, 1)))) {
           Path copy = copyAnywhere(file, replaces);
           store.warnOnce(
               target, "was not written by serf-handler; the old file is kept as " + copy);
         }
-        boolean unused = append(line(file)); // Last: a crash before it only leads to another copy.
+        // Done last, so that a crash before this point causes only another backup.
+        boolean unused = append(line(file));
       }
       written.add(target);
     } catch (IOException e) {
@@ -91,8 +93,7 @@ public final class Originals {
   }
 
   /**
-   * Records a file of the first format, which had no list, so that it is not taken for a foreign
-   * one. Formats with comments say who wrote them; of the others it is assumed.
+   * Records a file written by an older release that kept no list, so that it is not backed up as a foreign file. Formats that support comments must contain serf-handler's marker; files in other formats are assumed to be serf-handler's.
    */
   public synchronized void adopt(FileSpec spec) {
     try {
@@ -106,15 +107,13 @@ public final class Originals {
         boolean unused = append(line(file));
       }
     } catch (IOException | StoreException e) {
-      // It is copied then.
+      // The file is then backed up like a foreign one.
     }
   }
 
   /**
-   * Removes a file, which only serf-handler may have written. One that is overwritten, too, because
-   * it is mounted somewhere, is emptied instead. Returns whether there was something to remove.
-   *
-   * @param reason why nobody needs it any more
+   * Removes an obsolete file, and fails unless serf-handler wrote it. A file that has to be overwritten in place, for example because it is bind-mounted, is truncated instead. Returns whether anything was removed.
+   * @param reason why the file is obsolete
    * @param inPlace whether the file must keep its inode
    */
   public synchronized boolean remove(
@@ -161,12 +160,16 @@ public final class Originals {
     return new OverwriteJournal(store, target, own("overwriting-", target));
   }
 
-  /** Returns the file of serf-handler that remembers what a file itself cannot show. */
+  /**
+   * Returns the path of the state file that stores data about a target which the target's own content cannot hold.
+   */
   public Path memory(Path target) {
     return own("services-", target.toAbsolutePath().normalize());
   }
 
-  /** Returns the file of serf-handler that remembers mode and owner of a file that it removed. */
+  /**
+   * Returns the path of the state file that stores the mode and owner of a target that serf-handler removed.
+   */
   public Path access(Path target) {
     return own("access-", target.toAbsolutePath().normalize());
   }
@@ -181,7 +184,7 @@ public final class Originals {
       return bytes.isPresent()
           && ("\n" + new String(bytes.get(), UTF_8)).contains("\n" + line(file));
     } catch (StoreException e) {
-      return false; // Writing to it fails as well, with a warning.
+      return false; // Writing the list will also fail, and that produces a warning.
     }
   }
 
@@ -189,7 +192,9 @@ public final class Originals {
     return file.toString().replace('\n', '?') + "\n";
   }
 
-  /** A full or read-only disk in our own folder must not prevent writes elsewhere. */
+  /**
+   * Appends to the list and returns whether that succeeded. A full or read-only state directory must not prevent writes elsewhere.
+   */
   private boolean append(String text) {
     try (FileChannel out = Directories.open(list, "rw-r--r--", Set.of(StandardOpenOption.APPEND))) {
       int unused = out.write(ByteBuffer.wrap(text.getBytes(UTF_8)));
@@ -200,7 +205,9 @@ public final class Originals {
     }
   }
 
-  /** Copies a file beside itself, or into our own folder if its directory is not writable. */
+  /**
+   * Backs up a file in its own directory, or in the state directory if its own is not writable.
+   */
   private Path copyAnywhere(Path file, boolean replaces) throws IOException {
     try {
       return copy(file, file, replaces);
@@ -210,11 +217,9 @@ public final class Originals {
   }
 
   /**
-   * Copies a file with its attributes, and returns the copy. Reuses one with the same content. Only
-   * the last of {@link #MAX_COPIES} is ever replaced: without a copy the file could not be written.
-   *
-   * @param beside the name of the copy without its ending
-   * @param link whether a hard link is enough
+   * Backs up a file with its attributes and returns the backup's path. An existing backup with the same content is reused. Only the last of the {@link #MAX_COPIES} backups is ever replaced, because without a backup the file could not be written.
+   * @param beside the path of the backup without its suffix
+   * @param link whether a hard link suffices
    */
   static Path copy(Path file, Path beside, boolean link) throws IOException {
     for (int number = 1; ; number++) {
@@ -223,7 +228,8 @@ public final class Originals {
         copyTo(copy, file, link);
         return copy;
       } catch (FileAlreadyExistsException e) {
-        if (!SafePath.of(file).shared() // Otherwise it may be a pipe by now.
+        // In a shared directory, the file may have been replaced with a pipe.
+        if (!SafePath.of(file).shared()
             && Files.isRegularFile(copy, LinkOption.NOFOLLOW_LINKS)
             && Files.mismatch(copy, file) < 0) {
           return copy;
@@ -263,8 +269,7 @@ public final class Originals {
   }
 
   /**
-   * Copies a file that other users can replace at any moment, for example by a link to a secret or
-   * by a pipe. Only this user can read the copy.
+   * Copies a file that other users could replace at any moment, for example with a link to a secret or with a pipe. Only the current user can read the copy.
    */
   private static void copyShared(Path copy, Path file) throws IOException {
     try (FileChannel in = Directories.openToRead(file);
@@ -273,7 +278,8 @@ public final class Originals {
       try (FileChannel out = FileChannel.open(made, StandardOpenOption.WRITE)) {
         long unused = Channels.newInputStream(in).transferTo(Channels.newOutputStream(out));
         out.force(true);
-        Files.createLink(own.beside(copy.getFileName()), made); // Never replaces a file.
+        // Unlike a rename, this never replaces an existing file.
+        Files.createLink(own.beside(copy.getFileName()), made);
       } finally {
         Files.delete(made);
       }

@@ -27,7 +27,9 @@ public final class OverwriteJournal {
     this.file = file;
   }
 
-  /** Records an overwrite before it begins. If that is impossible, the target is still written. */
+  /**
+   * Records an overwrite before it begins. If the journal cannot be written, the overwrite proceeds without it.
+   */
   void begin(ByteBuffer next) {
     try {
       byte[] old = store.read(target, MAX_BYTES).orElse(new byte[0]);
@@ -37,7 +39,7 @@ public final class OverwriteJournal {
       WriteResult unused = batch.writePrivate(file, both);
       batch.sync();
     } catch (StoreException e) {
-      // Others report a state folder that is read-only or full.
+      // A read-only or full state directory is reported elsewhere.
     }
   }
 
@@ -52,7 +54,7 @@ public final class OverwriteJournal {
     }
     try {
       if (SafePath.ofEntry(file).shared()) {
-        return; // Another user could have written it to change the target.
+        return; // Another user could have forged the journal to modify the target.
       }
       Optional<byte[]> recorded = store.read(file, MAX_BYTES);
       Optional<byte[]> now = store.read(target, MAX_BYTES);
@@ -73,7 +75,9 @@ public final class OverwriteJournal {
     }
   }
 
-  /** Returns whether each byte is the old one, the new one, or one that never reached the disk. */
+  /**
+   * Returns whether the content looks like a torn write: every byte is the old byte, the new byte, or zero because it never reached the disk.
+   */
   private static boolean isMixture(byte[] now, byte[] old, ByteBuffer next) {
     if (now.length > Math.max(old.length, next.remaining())) {
       return false;

@@ -21,23 +21,18 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A temporary directory for this user alone, in the directory of a target. New files get their
- * content and attributes in here and are renamed out. Confined to one thread.
- *
- * <p>In a shared directory, other users can replace every name at any moment, but nothing in here:
- * all paths go through the descriptor of this directory, which is held open. Even {@code ..} is
- * safe, since only the owner of a directory can move it to another parent.
- *
- * <p>What root creates in a directory of another user belongs to that user, so that a service can
- * replace what a command of an administrator left there. It is as open as that directory, and not
- * as the umask of the administrator says: the service would keep such a mode for ever.
+ * A temporary directory, accessible only to the current user, inside the directory of a target file. New files get their content and attributes here and are then renamed into place. Confined to one thread.
+ * <p>In a shared directory, other users can replace any entry at any moment. They cannot affect the files in this directory, because all paths go through its open file descriptor. Even {@code ..} is safe, since only the owner of a directory can move it to another parent.
+ * <p>A file that root creates in another user's directory is given to that user, so that a service can replace what an administrator's command left there. Its permissions follow that directory and not the administrator's umask, because the service would otherwise preserve the administrator's mode forever.
  */
 final class PrivateDirectory implements AutoCloseable {
   private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
 
   private final Path path;
 
-  /** The same directory, by a path that nobody can redirect. */
+  /**
+   * A path to this directory that other users cannot redirect.
+   */
   private final Path held;
 
   private final @Nullable DirectoryStream<Path> open;
@@ -51,7 +46,9 @@ final class PrivateDirectory implements AutoCloseable {
     this.parent = parent;
   }
 
-  /** Creates one in that directory. */
+  /**
+   * Creates a private directory inside the given directory.
+   */
   static PrivateDirectory in(SafePath directory) throws IOException {
     Path path = directory.file().resolve(randomName());
     Files.createDirectory(
@@ -67,15 +64,16 @@ final class PrivateDirectory implements AutoCloseable {
   }
 
   /**
-   * Returns the directory itself, where only this user can replace a name. Files in there can be
-   * seen by others, but need no directory to be created and removed.
+   * Uses the given directory itself, in which only the current user must be able to replace entries. Other users can see the temporary files, but no subdirectory has to be created and removed.
    */
   static PrivateDirectory itself(SafePath directory) throws IOException {
     Path file = directory.file();
     return new PrivateDirectory(file.resolve(TempFiles.PREFIX), file, null, FileStat.read(file));
   }
 
-  /** Removes one that a crashed process left, with its files. */
+  /**
+   * Removes a private directory that a crashed process left behind, including its files.
+   */
   static void remove(Path path) throws IOException {
     try (PrivateDirectory left = open(path, true);
         DirectoryStream<Path> files = Files.newDirectoryStream(left.held, TempFiles.PREFIX + "*")) {
@@ -103,10 +101,12 @@ final class PrivateDirectory implements AutoCloseable {
     }
   }
 
-  /** Opens a directory, so that it stays the same one. */
+  /**
+   * Opens a directory handle, which keeps referring to the same directory even if the path is redirected.
+   */
   @SuppressWarnings("StreamResourceLeak") // The caller closes it.
   static SecureDirectoryStream<Path> hold(Path directory) throws IOException {
-    // With "." this does not block if somebody puts a pipe in its place.
+    // Appending "." prevents blocking if the directory was replaced with a pipe.
     DirectoryStream<Path> open = Files.newDirectoryStream(directory.resolve("."));
     if (open instanceof SecureDirectoryStream<Path> secure) {
       return secure;
@@ -117,9 +117,8 @@ final class PrivateDirectory implements AutoCloseable {
   }
 
   /**
-   * Returns the descriptor of an open directory.
-   *
-   * @throws FileSystemException if the directory is not at that path any more
+   * Returns the path under {@code /proc/self/fd} of an open directory.
+   * @throws FileSystemException if the directory is no longer at the given path
    */
   static Path descriptor(Path path, SecureDirectoryStream<Path> open) throws IOException {
     Object key = open.getFileAttributeView(BasicFileAttributeView.class).readAttributes().fileKey();
@@ -143,29 +142,39 @@ final class PrivateDirectory implements AutoCloseable {
     return FileStat.problem(directory, "another user replaced a directory on the way to it");
   }
 
-  /** Other users must not be able to predict the name. */
+  /**
+   * Returns a temporary name that other users cannot predict.
+   */
   private static String randomName() throws IOException {
     try (InputStream random = Files.newInputStream(Path.of("/dev/urandom"))) {
       return TempFiles.PREFIX + HexFormat.of().formatHex(random.readNBytes(8)) + TempFiles.SUFFIX;
     }
   }
 
-  /** Returns who must own new files beside this directory, if not this user. */
+  /**
+   * Returns the attributes of the parent directory if its owner must own new files; empty if the current user owns them.
+   */
   Optional<FileStat> heir() {
     return FileStat.isRoot() && !parent.isOwn() ? Optional.of(parent) : Optional.empty();
   }
 
-  /** Returns an unused path in here. */
+  /**
+   * Returns an unused path in this directory.
+   */
   Path newName() throws IOException {
     return held.resolve(randomName());
   }
 
-  /** Returns the path of a file in the directory around this one. */
+  /**
+   * Returns the path of an entry in the target's directory.
+   */
   Path beside(Path name) {
     return open == null ? path.resolveSibling(name) : held.resolve("..").resolve(name);
   }
 
-  /** Creates a directory beside this one, unless there is one. */
+  /**
+   * Creates a directory in the target's directory, unless it already exists.
+   */
   void makeDirectory(Path name) throws IOException {
     Path made = Files.createDirectory(newName());
     giveToHeir(made);
@@ -182,14 +191,16 @@ final class PrivateDirectory implements AutoCloseable {
     }
   }
 
-  /** Creates an empty file beside this directory, unless there is one. */
+  /**
+   * Creates an empty file in the target's directory, unless it already exists.
+   */
   void makeFile(Path name, FileAttribute<?>... attributes) throws IOException {
     Path made = Files.createFile(newName(), attributes);
     try {
       giveToHeir(made);
-      Files.createLink(beside(name), made); // A move would replace the lock of another process.
+      Files.createLink(beside(name), made); // A rename would replace another process's lock file.
     } catch (FileAlreadyExistsException e) {
-      // Another process was faster.
+      // Another process created the file first.
     } finally {
       Files.delete(made);
     }

@@ -12,33 +12,38 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * An absolute path without symbolic links, found by following only links of root and of this user.
- * Immutable.
- *
- * @param file need not exist
- * @param shared whether other users can replace a name on the way, so that the path may soon lead
- *     elsewhere
+ * An absolute path with symbolic links resolved. Only links owned by root or the current user are followed. Immutable.
+ * @param file the resolved path, which need not exist
+ * @param shared whether other users can replace a component of the path, so that it may lead elsewhere at any moment
  */
 public record SafePath(Path file, boolean shared) {
   /** The limit of Linux (path_resolution(7)). */
   private static final int MAX_LINKS = 40;
 
-  /** Who writes many files into a directory need not follow the way to it each time. */
+  /**
+   * How long a resolved directory is cached, so that writing many files into it does not resolve it each time.
+   */
   private static final long MAX_AGE_NANOS = 100_000_000;
 
   private static final int MAX_KNOWN = 1000;
 
-  /** Directories that only root and this user can change, without a link on the way. */
+  /**
+   * A cache of directories whose paths contain no links and can be changed only by root and the current user.
+   */
   private static final Map<Path, Known> KNOWN = new ConcurrentHashMap<>();
 
   private record Known(Path path, FileStat stat, long readAt) {}
 
-  /** Follows all links of a path. */
+  /**
+   * Resolves all symbolic links in a path.
+   */
   public static SafePath of(Path path) throws IOException {
     return resolve(path, true);
   }
 
-  /** Follows the links to the directory of a file; the file may be a link. */
+  /**
+   * Resolves the symbolic links in all but the last component of a path.
+   */
   static SafePath ofEntry(Path path) throws IOException {
     return resolve(path, false);
   }
@@ -122,7 +127,9 @@ public record SafePath(Path file, boolean shared) {
     return new SafePath(current, shared);
   }
 
-  /** Puts the names of a path before the others, but not its first ones. */
+  /**
+   * Pushes the components of a path, starting at index {@code first}, onto the front of the deque.
+   */
   private static void prepend(Deque<Path> names, Path path, int first) {
     for (int i = path.getNameCount() - 1; i >= first; i--) {
       names.push(path.getName(i));

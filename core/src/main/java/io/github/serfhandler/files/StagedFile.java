@@ -21,23 +21,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The new content of a file, on the disk beside it, that may replace it. Confined to one thread.
- * The caller must not change the buffer until this is closed.
- *
- * <p>A file that cannot be replaced, or must keep its inode, is overwritten instead. Then there is
- * a new file only if a program checks it.
+ * The new content of a file, written to disk next to it and ready to replace it. Confined to one thread. The caller must not modify the buffer until this object is closed.
+ * <p>A target that cannot be replaced, or that must keep its inode, is overwritten in place instead. In that case a temporary file exists only if a check command needs one.
  */
 public final class StagedFile implements AutoCloseable {
   /**
-   * How a file is written. Immutable.
-   *
-   * @param access mode and owner, if they change
-   * @param secret whether a new file is for its owner alone, and none is ever overwritten
-   * @param checked whether a program reads the new file before it replaces the old one
-   * @param inPlace whether an existing file is overwritten, so that it keeps its inode
-   * @param earlier mode and owner of a new file as far as {@code access} leaves them open, see
-   *     {@link FileStore#access}; empty for the default
-   * @param synced whether it waits for the disk
+   * Options for writing a file. Immutable.
+   * @param access the mode and owner to set, if any
+   * @param secret whether a new file is accessible only to its owner, and an existing file is never overwritten in place as a fallback
+   * @param checked whether a check command reads the new file before it replaces the old one
+   * @param inPlace whether an existing file is overwritten in place, so that it keeps its inode
+   * @param earlier the saved mode and owner from {@link FileStore#access}, applied to a new file where {@code access} does not specify them; empty for the defaults
+   * @param synced whether to fsync the file
    */
   public record Options(
       FileAccess access,
@@ -69,13 +64,19 @@ public final class StagedFile implements AutoCloseable {
   private final ByteBuffer bytes;
   private final Options options;
 
-  /** The file whose mode and owner the new one gets: the present one, or an earlier one. */
+  /**
+   * The attributes from which the new file takes its mode and owner: those of the existing file, or the saved ones of a removed file.
+   */
   private final Optional<FileStat> model;
 
-  /** Contains the new file; null if there is none. */
+  /**
+   * The directory that contains the temporary file; null if there is no temporary file.
+   */
   private @Nullable PrivateDirectory directory;
 
-  /** Whether the new file becomes the target, or only shows its content to a check. */
+  /**
+   * Whether the temporary file is renamed to the target. Otherwise it exists only for the check command.
+   */
   private final boolean replaces;
 
   private Path temp = Path.of("");
@@ -83,11 +84,10 @@ public final class StagedFile implements AutoCloseable {
   private boolean committed;
 
   /**
-   * Writes the content to the disk. After an exception, nothing is left behind.
-   *
-   * @param named the file as the caller named it
-   * @param target where it leads to
-   * @param existing the present file
+   * Writes the content to a temporary file if one is needed. Nothing is left behind after an exception.
+   * @param named the path as the caller gave it
+   * @param target the resolved path
+   * @param existing the attributes of the existing file
    */
   StagedFile(
       FileStore store,
@@ -108,8 +108,7 @@ public final class StagedFile implements AutoCloseable {
     boolean overwrites =
         existing.isPresent()
             && (options.inPlace || FileStat.read(parent.file()).forbidsToReplace(existing.get()));
-    // Only the file may be writable: it is mounted into a read-only directory, or belongs to this
-    // user. Overwriting is not for records of serf-handler, which must survive a crash.
+    // The file may be writable although its directory is not, because it is mounted into a read-only directory or belongs to this user. The private state files of serf-handler must survive a crash, so they are never overwritten in place.
     boolean isClosed =
         existing.isPresent()
             && !options.secret
@@ -124,14 +123,14 @@ public final class StagedFile implements AutoCloseable {
   private void fill(SafePath parent) throws IOException {
     store.temps().sweep(parent.file());
     boolean keepsAccess = options.access.isAsItIs();
-    // A copy of the old file might allow others to read the new content.
+    // A copy of the old file has the old permissions, which might let other users read the new content.
     boolean isHidden = parent.shared() || (existing.isPresent() && !keepsAccess);
     PrivateDirectory own = isHidden ? PrivateDirectory.in(parent) : PrivateDirectory.itself(parent);
     directory = own;
     temp = own.newName();
     try {
       boolean beside = parent.file().equals(target.parent().file());
-      // Nobody else has a right to a private file, so there is none to keep.
+      // A secret file grants no access to other users, so there is no access control list to preserve.
       boolean copies = existing.isPresent() && beside && !options.secret;
       try (FileChannel channel = create(own, copies)) {
         FileContents.write(channel, bytes);
@@ -143,7 +142,7 @@ public final class StagedFile implements AutoCloseable {
         }
       }
       if (options.checked) {
-        // The program may look for other files beside it, and may need its extension.
+        // The check command may look for other files in the same directory, and may depend on the extension.
         Path name = TempFiles.nameToCheck(named);
         Files.move(temp, own.beside(name), StandardCopyOption.ATOMIC_MOVE);
         temp = own.beside(name);
@@ -160,7 +159,7 @@ public final class StagedFile implements AutoCloseable {
     try {
       return createOnce(own, copies);
     } catch (NoSuchFileException e) {
-      // The copy of an old file looks like a leftover for a moment; another process removed it.
+      // A copy of an old file briefly looks like a stale temporary file, and another process removed it.
       return createOnce(own, copies);
     }
   }
@@ -179,7 +178,9 @@ public final class StagedFile implements AutoCloseable {
         LinkOption.NOFOLLOW_LINKS);
   }
 
-  /** Gives the new file the mode and owner of the old one, and what the caller wants. */
+  /**
+   * Gives the new file the mode and owner of the old one, and then applies those that the caller requested.
+   */
   private void setAccess(PrivateDirectory own) throws IOException {
     Optional<FileStat> like = model.isPresent() ? model : own.heir();
     if (like.isPresent()) {
@@ -187,9 +188,9 @@ public final class StagedFile implements AutoCloseable {
       FileStat now = FileStat.read(temp, LinkOption.NOFOLLOW_LINKS);
       boolean keptOwner = old.giveOwnerTo(temp, now);
       boolean keptMode = true;
-      // Otherwise the old mode could be more open than the wanted one.
+      // Skip this if a mode was requested, because the old mode could be more permissive.
       if (model.isPresent() && options.access.mode().isEmpty()) {
-        // After chown, which clears the set-id bits. Those are for the old owner alone.
+        // Set the mode after chown, which clears the set-id bits. Keep those bits only if the owner was kept.
         int mode = keptOwner ? old.permissions() : old.permissions() & ~SET_ID_BITS;
         if (now.uid() != old.uid() || now.gid() != old.gid()) {
           now = FileStat.read(temp, LinkOption.NOFOLLOW_LINKS);
@@ -210,15 +211,14 @@ public final class StagedFile implements AutoCloseable {
   }
 
   /**
-   * Begins with a copy of the old file: Java has no other way to keep its access control list,
-   * SELinux type and other extended attributes.
+   * Creates the temporary file as a copy of the old file, and returns whether that succeeded. Java has no other way to preserve the access control list, the SELinux type and other extended attributes.
    */
   private boolean copyOldFile(PrivateDirectory own) throws IOException {
     Path old = target.file();
     if (!target.shared()) {
       return copy(old);
     }
-    // Other users can replace the file, for example by a pipe, but not a second name in here.
+    // Other users can replace the file, for example with a pipe, but not a hard link in the private directory.
     Path link = own.newName();
     try {
       Files.createLink(link, own.beside(old.getFileName()));
@@ -240,31 +240,34 @@ public final class StagedFile implements AutoCloseable {
       Files.copy(file, temp, StandardCopyOption.COPY_ATTRIBUTES, LinkOption.NOFOLLOW_LINKS);
       return true;
     } catch (AccessDeniedException | NoSuchFileException e) {
-      return false; // It can be written but not read, or was removed just now.
+      return false; // The file is unreadable or was just removed.
     }
   }
 
-  /** Returns the new file, if a program checks it. */
+  /**
+   * Returns the path at which a check command can read the new content. Valid only for a file staged with {@code checked}.
+   */
   public Path path() {
     return visible;
   }
 
-  /** Returns whether the target gets a new inode, so that hard links to the old one stay. */
+  /**
+   * Returns whether the target gets a new inode, so that hard links to the old inode keep the old content.
+   */
   public boolean replaces() {
     return replaces;
   }
 
   /**
-   * Replaces or overwrites the target.
-   *
-   * @param journal records an overwrite, so that the next start can undo half of one
-   * @param unsynced receives the directory whose names must be made durable
-   * @return the new file, unless somebody has already changed it again
+   * Replaces the target or overwrites it in place.
+   * @param journal records an in-place overwrite, so that the next start can roll back an incomplete one
+   * @param unsynced receives the directory that the caller must sync to make the rename durable
+   * @return the fingerprint of the new file, unless another process has already changed it again
    */
   public FileFingerprint commit(Optional<OverwriteJournal> journal, Set<Path> unsynced) {
     try {
       if (replaces && directory != null) {
-        // Before the rename: afterwards it may be the file of another process.
+        // Take the fingerprint before the rename, because afterwards another process may replace the file.
         FileFingerprint fingerprint = FileFingerprint.of(temp);
         if (rename(directory.beside(target.file().getFileName()))) {
           unsynced.add(target.parent().file());
@@ -278,7 +281,9 @@ public final class StagedFile implements AutoCloseable {
     }
   }
 
-  /** Returns false if an existing file cannot be replaced, as a mount point (EBUSY). */
+  /**
+   * Renames the temporary file. Returns false if an existing file cannot be replaced, for example a mount point (EBUSY).
+   */
   private boolean rename(Path to) throws IOException {
     try {
       Files.move(temp, to, StandardCopyOption.ATOMIC_MOVE);
@@ -300,7 +305,8 @@ public final class StagedFile implements AutoCloseable {
             "its mode or owner cannot be changed in place, as other users may replace it; set them"
                 + " by hand, or drop mode, owner and in_place");
       }
-      options.access.apply(target.file()); // Before the content, which may be secret.
+      // Set the permissions before writing the content, which may be secret.
+      options.access.apply(target.file());
     }
     try (FileChannel channel = Directories.open(target, Set.of(StandardOpenOption.WRITE))) {
       if (journal.isPresent()) {

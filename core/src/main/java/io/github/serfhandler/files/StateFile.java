@@ -19,11 +19,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file with the state of serf-handler in its {@link #FOLDER}, written when its text changes. No
- * other process may change it. Errors are only logged, except by {@link #keep}. Not thread-safe.
+ * A file in serf-handler's state directory, {@link #FOLDER}, that is rewritten when its content changes. No other process may modify it. Errors are logged and not thrown, except by {@link #keep}. Not thread-safe.
  */
 public final class StateFile {
-  /** The folder for files of serf-handler itself, in the configuration directory. */
+  /**
+   * The name of serf-handler's state directory inside the configuration directory.
+   */
   public static final String FOLDER = ".serf-handler";
 
   private static final int MAX_BYTES = 64 * 1024 * 1024;
@@ -39,18 +40,24 @@ public final class StateFile {
   /** The text that was written last. */
   private String last = "";
 
-  /** Whether the last text survives a crash of the machine. */
+  /**
+   * Whether the last write has been synced to disk.
+   */
   private boolean isSynced = true;
 
   private boolean isFailing;
   private @Nullable JsonObject lastStatus;
 
-  /** Creates it without reading or writing the file. */
+  /**
+   * Creates an instance without reading or writing the file.
+   */
   public StateFile(FileStore store, Path confDir, String name, Logger log) {
     this(store, confDir, name, FileAccess.AS_IT_IS, log);
   }
 
-  /** The same for a file with this mode and owner. */
+  /**
+   * Creates an instance for a file with the given mode and owner, without reading or writing the file.
+   */
   public StateFile(FileStore store, Path confDir, String name, FileAccess access, Logger log) {
     this.store = store;
     this.file = confDir.resolve(FOLDER).resolve(name);
@@ -59,11 +66,9 @@ public final class StateFile {
   }
 
   /**
-   * Reads the file. One that is damaged is ignored, with a warning.
-   *
-   * @param missing the result if there is no file
-   * @param parser may throw a {@link JsonException}, {@link IllegalArgumentException} or {@link
-   *     DateTimeException}
+   * Reads and parses the file. A corrupt file is ignored with a warning.
+   * @param missing the result if the file is missing or unusable
+   * @param parser may throw {@link JsonException}, {@link IllegalArgumentException} or {@link DateTimeException}
    */
   public <T> T read(T missing, Function<JsonValue, T> parser) {
     try {
@@ -79,35 +84,37 @@ public final class StateFile {
     }
   }
 
-  /** Writes a status, to which it adds the id of this process. Does not wait for the disk. */
+  /**
+   * Writes a status object with the ID of this process added, without fsync.
+   */
   public void writeStatus(JsonObject.Builder status) {
     JsonObject now = status.build();
     if (Objects.equals(now, lastStatus) && !isFailing && file.toFile().exists()) {
-      return; // An idle agent comes here every second.
+      return; // An idle daemon calls this every second.
     }
     lastStatus = now;
     writeUnsynced(status.put("pid", ProcessHandle.current().pid()).build().indented() + "\n");
   }
 
   /**
-   * Writes the text without waiting for the disk. A crash of the machine can lose it, and the one
-   * before, until the next {@link #retry}.
+   * Writes the text without fsync. Until the next {@link #retry}, a machine crash can lose both this text and the previous one.
    */
   public void writeUnsynced(String text) {
     latest = text;
     tryToWrite(/* synced= */ false);
   }
 
-  /** Writes the text, if it is a new one or the file is missing. */
+  /**
+   * Writes the text durably if it has changed or the file is missing.
+   */
   public void write(String text) {
     latest = text;
     retry();
   }
 
   /**
-   * The same for a text that somebody is told to be kept.
-   *
-   * @throws StoreException if it cannot be written; then the file should have the text before
+   * Like {@link #write}, but throws on failure, for callers that confirm to a client that the text was persisted.
+   * @throws StoreException if the file cannot be written; the previous text then remains the desired content
    */
   public void keep(String text) {
     String before = latest;
@@ -120,7 +127,9 @@ public final class StateFile {
     }
   }
 
-  /** Writes the last text again, if that has failed, or somebody has removed the file. */
+  /**
+   * Writes the latest text again if the last write failed or the file was removed, and syncs an unsynced write.
+   */
   public void retry() {
     tryToWrite(/* synced= */ true);
   }
@@ -152,7 +161,9 @@ public final class StateFile {
     isFailing = false;
   }
 
-  /** Returns the text that the file should have; empty before the first. Any thread may ask. */
+  /**
+   * Returns the text that the file should have; empty before the first write. Thread-safe.
+   */
   public String latest() {
     return latest;
   }

@@ -19,9 +19,8 @@ public final class StoreException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /**
-   * Explains an error of the system.
-   *
-   * @param path the file as the caller named it
+   * Creates an exception that explains an I/O error.
+   * @param path the path as the caller gave it
    */
   public StoreException(String operation, Path path, IOException cause) {
     this(operation, /* isRead= */ false, path, cause);
@@ -78,7 +77,9 @@ public final class StoreException extends RuntimeException {
     return "";
   }
 
-  /** Returns whether this user has no permission. */
+  /**
+   * Returns whether the cause is a denied permission.
+   */
   public boolean isDenied() {
     return getCause() instanceof AccessDeniedException;
   }

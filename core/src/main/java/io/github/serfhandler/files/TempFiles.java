@@ -19,10 +19,12 @@ import java.util.regex.Pattern;
 
 /** Names temporary files, and removes those of crashed processes. Thread-safe. */
 final class TempFiles {
-  /** The age of a temporary file whose process must have crashed. */
+  /**
+   * The age after which a temporary file is assumed to be left over from a crashed process.
+   */
   static final Duration STALE = Duration.ofHours(1);
 
-  // Without the name of the target, which may have the maximum length.
+  // Temporary names omit the target's name, which may already have the maximum length.
   static final String PREFIX = ".serf-handler-";
   static final String SUFFIX = ".tmp";
 
@@ -56,7 +58,9 @@ final class TempFiles {
     }
   }
 
-  /** Removes what crashed processes left in a directory; does so once an hour. */
+  /**
+   * Removes stale temporary files from a directory, at most once an hour per directory.
+   */
   void sweep(Path directory) {
     Instant now = clock.instant();
     Instant oldest = now.minus(STALE);
@@ -65,7 +69,7 @@ final class TempFiles {
       return;
     }
     swept.put(directory, now);
-    // With "." this does not block if there is a pipe.
+    // Appending "." prevents blocking if the directory was replaced with a pipe.
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory.resolve("."))) {
       for (Path file : files) {
         String name = String.valueOf(file.getFileName());
@@ -88,7 +92,7 @@ final class TempFiles {
         }
       }
     } catch (NoSuchFileException e) {
-      // It became a file, or another process removed it.
+      // The file was renamed to its target, or another process removed it.
     } catch (IOException e) {
       warnings.accept(temp, "a stale temporary file cannot be removed: " + e.getMessage());
     }

@@ -9,22 +9,24 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The instances of a service whose checks by a load balancer of this node fail, although they work
- * for their own nodes. Immutable.
- *
- * @param service with its product, as in {@code shop/web}
- * @param reasons why, by the name of the instance's node; at least one
- * @param isRejected whether they reject the check as such, so that they are used without one
+ * The instances of a service that fail the checks of this node's load balancer, although their own nodes consider them healthy. Immutable.
+ * @param service the service name with its product, as in {@code shop/web}
+ * @param reasons the failure reason by the instance's node name; has at least one entry
+ * @param isRejected whether the instances reject the check request itself, so that they stay in rotation unchecked
  */
 public record Unreached(String service, SortedMap<String, String> reasons, boolean isRejected) {
-  /** How a reason begins if the instance takes connections, and its answer is the fault. */
+  /**
+   * The prefix of a reason when the instance accepts connections but returns a bad response.
+   */
   public static final String ANSWERS = LegacyReasons.ANSWERS;
 
   public Unreached {
     reasons = Collections.unmodifiableSortedMap(new TreeMap<>(reasons));
   }
 
-  /** Returns the problem if the check is rejected; what is not reached is weighed elsewhere. */
+  /**
+   * Returns a warning if the instances reject the check request. Unreachable instances are evaluated elsewhere.
+   */
   public Stream<Problem> rejection() {
     return !isRejected
         ? Stream.empty()

@@ -12,10 +12,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Changes of files whose directories are synced together. Thread-safe.
- *
- * <p>The bytes of a file are on the disk before its name. The names are durable after a {@link
- * #sync} that began later; if the machine crashes before, any part of the changes may be there.
+ * A batch of file changes whose directories are synced together. Thread-safe.
+ * <p>The content of a file reaches the disk before its directory entry does. An entry is durable after a {@link #sync} that started after the change. If the machine crashes earlier, any subset of the changes may survive.
  */
 public final class WriteBatch {
   private final FileStore store;
@@ -31,16 +29,16 @@ public final class WriteBatch {
   }
 
   /**
-   * The same, but a new file gets the mode and owner of an earlier one, as far as the access leaves
-   * them open and this user may set them.
-   *
-   * @param earlier as {@link FileStore#access} has returned it; empty for the defaults
+   * Writes a file. If the file is new, it gets a previously saved mode and owner, where {@code access} does not specify them and the current user may set them.
+   * @param earlier the result of {@link FileStore#access}; empty for the defaults
    */
   public WriteResult write(Path file, ByteBuffer bytes, FileAccess access, String earlier) {
     return write(file, bytes, new StagedFile.Options(access, false, false, false, earlier));
   }
 
-  /** The same, but a new file is for its owner alone. */
+  /**
+   * Writes a file. If the file is new, only its owner can access it.
+   */
   public WriteResult writePrivate(Path file, ByteBuffer bytes) {
     return write(
         file, bytes, new StagedFile.Options(FileAccess.AS_IT_IS, /* secret= */ true, false, false));
@@ -71,9 +69,8 @@ public final class WriteBatch {
   }
 
   /**
-   * Renames a file, if it exists, and replaces a file that has the new name.
-   *
-   * @param other in the same directory
+   * Renames a file if it exists, replacing any file that has the new name.
+   * @param other the new path, in the same directory
    */
   public void rename(Path file, Path other) {
     try {
@@ -93,10 +90,13 @@ public final class WriteBatch {
     }
   }
 
-  /** Makes all names durable. Call it from one thread at a time. */
+  /**
+   * Syncs all changed directories, which makes the changes durable. Only one thread at a time may call this.
+   */
   public void sync() {
     for (Path directory : List.copyOf(unsynced)) {
-      if (unsynced.remove(directory)) { // First, so that later changes are synced again.
+      // Remove the entry before syncing, so that a concurrent change is synced again.
+      if (unsynced.remove(directory)) {
         try {
           Directories.sync(directory);
         } catch (IOException e) {

@@ -1,7 +1,5 @@
 /**
- * Keeps files current. {@link FileStore} replaces files atomically; {@link
- * io.github.serfhandler.files.managed.ManagedFiles} also checks them before, and reloads the
- * programs that read them.
+ * Keeps files up to date. {@link FileStore} replaces files atomically. {@link io.github.serfhandler.files.managed.ManagedFiles} also validates them before replacing them, and reloads the programs that read them.
  */
 @NullMarked
 package io.github.serfhandler.files;

@@ -34,7 +34,9 @@ public final class Call {
     return handler.timeout().orElse(usual);
   }
 
-  /** Returns whether the sender of a query is told of a failure. */
+  /**
+   * Returns whether the sender of a query receives an error response if the handler fails.
+   */
   public static boolean tellsAskers(Handler handler) {
     return handler.tellsAskers();
   }

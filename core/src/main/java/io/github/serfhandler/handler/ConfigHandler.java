@@ -24,22 +24,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies configuration messages to this node's {@link Replica}, which writes the files {@code
- * PRODUCT/KEY.json}: the user events and queries {@code config_updated}, {@code config_deleted} and
- * {@code config_announced}, the user event {@code config_digest}, and the queries {@code
- * config_status}, {@code config_turn} and {@code config_preview}.
- *
- * <p>Messages for products that the node neither subscribes to nor keeps are ignored. A query about
- * an update is answered with {@code ok} if the node now has this version or a newer one, and with
- * {@code error: REASON} if the update is rejected. After {@code ok}, a second line says if the node
- * keeps another content with the same number, or which effects are not done: files that show the
- * key, reloads, commands. A rejection changes nothing; it is logged and counted. If this node
- * cannot store an update, the handler fails, and the answer to a query says why.
- *
- * <p>Log and answers never contain configuration.
+ * Applies configuration messages to this node's {@link Replica}, which writes the files {@code PRODUCT/KEY.json}. It handles the user events and queries {@code config_updated}, {@code config_deleted} and {@code config_announced}, the user event {@code config_digest}, and the queries {@code config_status}, {@code config_turn} and {@code config_preview}.
+ * <p>Messages for products that the node neither subscribes to nor stores are ignored. The response to a query with an update is {@code ok} if the node has that version or a newer one afterwards, and {@code error: REASON} if the update is rejected. A second line after {@code ok} reports a conflict, in which the node keeps different content with the same version number, or says which files, reloads or commands are still pending. A rejected update changes nothing, and is logged and counted. If this node cannot store an update, the handler fails, and the response to a query says why.
+ * <p>The log and the responses never contain configuration values.
  */
 public class ConfigHandler extends SerfHandler {
-  /** The name of the user event and of the query. */
+  /**
+   * The name of the user event and the query that carry a configuration update.
+   */
   public static final String CONFIG_UPDATED = "config_updated";
 
   private static final Payload OK = Payload.ofText("ok");
@@ -47,15 +39,21 @@ public class ConfigHandler extends SerfHandler {
   private static final int MAX_REASON = 240;
   private static final int MAX_LOGGED = 256;
 
-  /** Enough to write files; the sender has to ask again for what takes longer. */
+  /**
+   * How long a response waits for an update to be applied. This suffices for writing files; the sender must poll for anything slower.
+   */
   private static final Duration EFFECTS_TIMEOUT = Duration.ofMillis(300);
 
-  /** An update that is interrupted is lost if no other node has it, so it gets more time. */
+  /**
+   * The timeout is long because an interrupted update is lost if no other node has it.
+   */
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final AtomicLong rejected = new AtomicLong();
 
-  /** Recent rejections: other nodes repeat a message, but it is logged once. */
+  /**
+   * Recent rejections, so that a message that other nodes repeat is logged only once.
+   */
   private final Set<String> logged = new HashSet<>();
 
   /** Creates a handler for the configuration of the local node. */
@@ -72,8 +70,7 @@ public class ConfigHandler extends SerfHandler {
     }
   }
 
-  // A class instead of lambdas: the first lambda of a process costs milliseconds, and Serf forks a
-  // process for each event of whatever kind.
+  // This is a class and not a lambda because the first lambda in a process costs milliseconds, and Serf forks a process for every event of any kind.
   private final class MessageMethod implements EventMethod, QueryMethod {
     private final ConfigEvent kind;
 
@@ -92,7 +89,9 @@ public class ConfigHandler extends SerfHandler {
     }
   }
 
-  /** Returns 5 minutes, whatever {@code handlers.timeout} is. */
+  /**
+   * Returns 5 minutes, regardless of {@code handlers.timeout}.
+   */
   @Override
   public Optional<Duration> timeout() {
     return Optional.of(TIMEOUT);
@@ -142,7 +141,9 @@ public class ConfigHandler extends SerfHandler {
     return isInterested;
   }
 
-  /** Answers a message about a version that is lent to some nodes before it is published. */
+  /**
+   * Handles a rolling update query about a staged version, which some nodes receive before it is published.
+   */
   private @Nullable Payload turn(Payload payload) throws InterruptedException {
     if (!isInterested(ConfigMessage.parse(payload.bytes()))) {
       return null;

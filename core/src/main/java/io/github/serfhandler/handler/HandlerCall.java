@@ -9,12 +9,11 @@ import java.util.Optional;
 
 /**
  * One call of a handler and its result. Immutable.
- *
  * @param handler the name of the handler
  * @param outcome how the call ended
- * @param answer the answer to a query; empty for none
+ * @param answer the response to a query; empty if there is none
  * @param failure why the call failed or was interrupted
- * @param duration how long it took
+ * @param duration how long the call took
  */
 public record HandlerCall(
     String handler,
@@ -25,7 +24,9 @@ public record HandlerCall(
 
   /** How a call ended. */
   public enum Outcome {
-    /** The handler did its work. */
+    /**
+     * The handler completed normally.
+     */
     HANDLED,
     /** The handler was not called, because it does not handle such events. */
     NOT_HANDLED,
@@ -36,10 +37,8 @@ public record HandlerCall(
   }
 
   /**
-   * Calls a handler on the current thread, and returns whatever it throws as a result.
-   *
-   * <p>A call that fails after an interrupt has timed out: handlers are interrupted for no other
-   * reason. The interrupt is cleared.
+   * Calls a handler on the current thread. Anything that the handler throws is returned in the result.
+   * <p>A call that fails after an interrupt counts as timed out, because handlers are interrupted for no other reason. The thread's interrupt flag is cleared.
    */
   public static HandlerCall run(Handler handler, SerfEvent event, LocalNode node) {
     long begin = System.nanoTime();
@@ -51,7 +50,8 @@ public record HandlerCall(
         answer = handler.handle(event, node);
         outcome = Outcome.HANDLED;
       }
-    } catch (Throwable e) { // Also a missing class or an endless recursion: the next handler runs.
+    // Catch errors too, such as a missing class or a stack overflow, so that the next handler runs.
+    } catch (Throwable e) {
       boolean interrupted =
           e instanceof InterruptedException
               || e instanceof SerfInterruptedException
@@ -77,7 +77,9 @@ public record HandlerCall(
     return outcome == Outcome.FAILED || outcome == Outcome.TIMED_OUT;
   }
 
-  /** Returns whether the sender of a query gets an error if no other handler answers. */
+  /**
+   * Returns whether this call causes an error response to a query, provided that no other handler responds.
+   */
   public boolean answersFailure(Handler by) {
     return failed() && by.tellsAskers();
   }

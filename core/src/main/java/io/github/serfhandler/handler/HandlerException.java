@@ -1,13 +1,14 @@
 package io.github.serfhandler.handler;
 
 /**
- * A handler failed for a reason that the message explains in one line. Logged without a stack
- * trace, unlike all other exceptions of a handler.
+ * Thrown when a handler fails for a reason that the one-line message explains. Unlike other exceptions from a handler, it is logged without a stack trace.
  */
 public final class HandlerException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** Whether the sender of a query gets the message as the answer. */
+  /**
+   * Whether the message is sent as the response to a query.
+   */
   private final boolean isAnswer;
 
   /** Creates an exception with a reason and how to fix it, in one line. */

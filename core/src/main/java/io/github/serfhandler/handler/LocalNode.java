@@ -14,37 +14,36 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The local node, as handlers see it. Thread-safe. {@code agent}, {@code event} and tests have one
- * implementation each.
+ * The local node as handlers see it. Thread-safe. The {@code agent} command, the {@code event} command and tests each have their own implementation.
  */
 public interface LocalNode {
-  /** Returns its current name, roles and tags. */
+  /**
+   * Returns the node's current name, roles and tags.
+   */
   Self self();
 
   /**
    * Returns all members of the cluster, in no particular order.
-   *
-   * @throws io.github.serfhandler.client.SerfException if the agent does not answer
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   List<Member> members();
 
   /**
-   * Updates the discovery files. {@code agent} has already written them before a member event, and
-   * returns its last pass.
-   *
-   * @throws io.github.serfhandler.client.SerfException if the agent does not answer
+   * Updates the discovery files. Under {@code agent} they are written before a member event is delivered, so this method only returns the result of the last pass.
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   PassResult refreshFiles();
 
   /** Returns the configuration directory. */
   Path confDir();
 
-  /** Returns the products whose services and configuration this node gets. */
+  /**
+   * Returns the products whose services and configuration this node receives.
+   */
   ProductSubscription subscription();
 
   /**
-   * Returns this node's copy of the configuration. By default the files in {@link #confDir}, which
-   * accept every update.
+   * Returns this node's replica of the configuration. The default replica uses the files in {@link #confDir} and accepts every update.
    */
   default Replica replica() {
     Consumer<String> warnings = text -> log(System.Logger.Level.WARNING, text);

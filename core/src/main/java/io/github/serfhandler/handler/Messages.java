@@ -16,11 +16,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The texts for events and results in log and status. They contain names from the network
- * unchanged; the log makes them printable.
+ * Describes and classifies events and handler results for logs and status output. The descriptions contain names from the network without escaping; the logger makes them printable.
  */
 public final class Messages {
-  /** No handler handles the event. */
+  /**
+   * The message for an event that no handler handles.
+   */
   public static final String NOT_HANDLED = "event not handled";
 
   private static final int MAX_MEMBERS = 5;
@@ -58,7 +59,9 @@ public final class Messages {
     return text.append(members.size() == 1 ? " member)" : " members)").toString();
   }
 
-  /** Returns whether nodes exchange this event again and again, so that no log needs it. */
+  /**
+   * Returns whether this is a periodic internal event, which is too frequent to be worth logging.
+   */
   public static boolean isRoutine(SerfEvent event) {
     String name = name(event);
     return event instanceof UserEvent
@@ -77,14 +80,18 @@ public final class Messages {
     return false;
   }
 
-  /** Returns whether this is a version or the deletion of a key, which scripts may react to. */
+  /**
+   * Returns whether the event publishes a new version of a key or deletes a key. Scripts may react to such events.
+   */
   public static boolean isPublication(SerfEvent event) {
     String name = name(event);
     return name.equals(ConfigEvent.UPDATED.wireName())
         || name.equals(ConfigEvent.DELETED.wireName());
   }
 
-  /** Returns whether a publication is about the metadata of single instances. */
+  /**
+   * Returns whether the event publishes or deletes per-instance metadata.
+   */
   static boolean isInstanceMetadata(SerfEvent event) {
     Payload payload =
         event instanceof UserEvent user
@@ -123,7 +130,9 @@ public final class Messages {
     return failure != null && explains ? text + ": " + of(failure) : text;
   }
 
-  /** Describes a failure; a {@link HandlerException} by its message alone. */
+  /**
+   * Describes a failure by its class name and message, or by its message alone if it is a {@link HandlerException}.
+   */
   public static String of(Throwable failure) {
     String message = message(failure);
     if (failure instanceof HandlerException && message != null && !message.isBlank()) {
@@ -139,16 +148,20 @@ public final class Messages {
       String message = failure.getMessage();
       return message == null ? null : SafeText.shorten(message, MAX_FAILURE_LENGTH);
     } catch (RuntimeException e) {
-      return null; // A user's exception class with a bug.
+      return null; // getMessage() of a user's exception class has a bug.
     }
   }
 
-  /** Returns the answer to a query if a handler failed and no other one has answered. */
+  /**
+   * Returns the error response to a query for which a handler failed and no other handler responded.
+   */
   public static Payload failedAnswer(QueryEvent query, String node) {
     return Payload.ofText("error: " + query.name() + " failed on " + node + "; its log says why");
   }
 
-  /** Explains that Serf drops an answer of this size, for its sender and the log. */
+  /**
+   * Returns the message, for the query's sender and the log, that a response exceeds Serf's size limit.
+   */
   public static String tooLong(Payload answer) {
     return "the answer of " + answer.size() + " bytes is longer than Serf's limit";
   }

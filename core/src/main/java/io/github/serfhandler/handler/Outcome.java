@@ -14,7 +14,9 @@ public enum Outcome {
   FAILED,
   TIMED_OUT;
 
-  /** Returns the name in words. */
+  /**
+   * Returns the name in lower case, with spaces instead of underscores.
+   */
   public String words() {
     return name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }

@@ -5,13 +5,14 @@ import io.github.serfhandler.client.QueryEvent;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a query.
- *
+ * Responds to a query.
  * @deprecated Use {@link SerfHandler.QueryMethod}.
  */
 @Deprecated(since = "0.1", forRemoval = false)
 @FunctionalInterface
 public interface QueryMethod {
-  /** Returns the answer; null for none. */
+  /**
+   * Returns the response; null to send none.
+   */
   @Nullable Payload answer(QueryEvent query) throws Exception;
 }

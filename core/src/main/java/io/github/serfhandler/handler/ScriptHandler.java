@@ -15,21 +15,23 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a script for the events that match its filter. Called by one thread at a time.
- *
- * <p>The script gets the arguments, environment and standard input that Serf gives it ({@code
- * invoke.go}, 0.9.4); {@code docs/reference/handlers.md} lists them. If it exits with status 0, its
- * output is the answer to a query. Another status is a {@link HandlerException}.
- *
- * <p>An interrupt ends the script within {@link ProgramRunner#END}.
+ * <p>The script receives the same arguments, environment and standard input as under Serf ({@code invoke.go}, 0.9.4); {@code docs/reference/handlers.md} lists them. If it exits with status 0, its output is the response to a query. Any other status causes a {@link HandlerException}.
+ * <p>An interrupt terminates the script within {@link ProgramRunner#END}.
  */
 public final class ScriptHandler implements Handler {
-  /** The timeout is that of the caller, who interrupts. */
+  /**
+   * The caller enforces the real timeout by interrupting the thread.
+   */
   private static final Duration UNLIMITED = Duration.ofDays(365);
 
-  /** As {@code maxBufSize} in Serf's {@code invoke.go}. */
+  /**
+   * Equal to {@code maxBufSize} in Serf's {@code invoke.go}.
+   */
   private static final int OUTPUT_BYTES = 8 * 1024;
 
-  /** More than any answer may have, so that a truncated answer exceeds every limit. */
+  /**
+   * Larger than any permitted response, so that a truncated response exceeds every limit.
+   */
   private static final int ANSWER_BYTES = 64 * 1024 + 1;
 
   private static final int DEBUG_LINES = 100;
@@ -52,15 +54,16 @@ public final class ScriptHandler implements Handler {
     return spec.timeout();
   }
 
-  /** Serf sends nothing if a script fails. */
+  /**
+   * Returns false, because Serf also sends no response when a script fails.
+   */
   @Override
   public boolean tellsAskers() {
     return false;
   }
 
   /**
-   * Messages by which nodes compare their configuration match only a filter with their name, and so
-   * do changes of the metadata of single instances.
+   * Returns whether the event matches the script's filter. Internal configuration messages match only a filter that names them, except for updates and deletions of keys other than per-instance metadata.
    */
   @Override
   public boolean wants(SerfEvent event) {
@@ -71,7 +74,9 @@ public final class ScriptHandler implements Handler {
             || (Messages.isPublication(event) && !Messages.isInstanceMetadata(event)));
   }
 
-  /** Runs the script; several times if an event has more members than one environment can hold. */
+  /**
+   * Runs the script. If the members of an event do not fit into one environment variable, they are split over several runs.
+   */
   @Override
   public @Nullable Payload handle(SerfEvent event, LocalNode node) throws InterruptedException {
     Payload answer = null;
@@ -80,7 +85,7 @@ public final class ScriptHandler implements Handler {
       try {
         answer = run(event, input, node);
       } catch (HandlerException e) {
-        failure = e; // The next run is for other members.
+        failure = e; // Continue, because the next run covers other members.
       }
     }
     if (failure != null) {
@@ -91,7 +96,7 @@ public final class ScriptHandler implements Handler {
 
   private @Nullable Payload run(SerfEvent event, ScriptInput input, LocalNode node)
       throws InterruptedException {
-    // The output for a query is only sent to the asker. Configuration may contain passwords.
+    // Do not log the output of a query, which is meant only for its sender, or of a configuration event, which may contain passwords.
     boolean secret = event instanceof QueryEvent || Messages.isInternal(event);
     OutputTail output = new OutputTail(secret ? ANSWER_BYTES : OUTPUT_BYTES);
     Program program = new Program(spec.argv(), UNLIMITED, input.environment(), spec.dir());
@@ -103,11 +108,13 @@ public final class ScriptHandler implements Handler {
       String end = "";
       if (!secret && result.output().isEmpty()) {
         end = " and printed nothing";
-      } else if (!secret) { // Others than the readers of the log see the reason, too.
+      // The output goes only to the log, because the exception message has a wider audience.
+      } else if (!secret) {
         node.log(Level.WARNING, name() + " printed: " + String.join(" | ", result.output()));
         end = "; the log of serf-handler has the end of its output";
       }
-      String meaning = switch (result.status()) { // Those of a shell.
+      // These exit statuses have a fixed meaning in shells.
+      String meaning = switch (result.status()) {
             case 126 -> " (permission denied, or no program)";
             case 127 -> " (a program was not found)";
             default -> "";
@@ -119,7 +126,7 @@ public final class ScriptHandler implements Handler {
         node.log(Level.DEBUG, name() + ": " + line);
       }
     }
-    // serf-handler itself answers its internal queries.
+    // serf-handler itself responds to its internal queries.
     return secret && !Messages.isInternal(event) ? Payload.of(output.bytes()) : null;
   }
 }

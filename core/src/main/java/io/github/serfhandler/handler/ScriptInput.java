@@ -22,19 +22,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a script receives for an event. Immutable.
- *
- * <p>The environment is that of {@code invokeEventScript} in Serf's {@code invoke.go} (0.9.4), with
- * the configuration directory, and the payload or the members in a form without ambiguity. Of two
- * tags with the same variable the last by name counts. A NUL, which no environment can hold,
- * becomes U+FFFD.
- *
- * @param environment the variables of the event
- * @param stdin standard input; not copied
+ * The environment and standard input that a script receives for an event. Immutable.
+ * <p>The environment is that of {@code invokeEventScript} in Serf's {@code invoke.go} (0.9.4), plus the configuration directory and an unambiguous encoding of the payload or the members. If two tags map to the same variable, the one whose name sorts last takes precedence. NUL characters, which an environment cannot hold, are replaced with U+FFFD.
+ * @param environment the variables that describe the event
+ * @param stdin the standard input; the array is not copied
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 record ScriptInput(Map<String, String> environment, byte[] stdin) {
-  /** Linux takes 128 KiB for each variable ({@code MAX_ARG_STRLEN}); base64 needs a third more. */
+  /**
+   * The maximum size of a value. Linux allows 128 KiB per variable ({@code MAX_ARG_STRLEN}), and base64 adds a third.
+   */
   private static final int MAX_VARIABLE = 64 * 1024;
 
   /** Replaces NULs. */
@@ -43,7 +40,9 @@ record ScriptInput(Map<String, String> environment, byte[] stdin) {
     environment.replaceAll((name, value) -> value.replace('\0', '\uFFFD'));
   }
 
-  /** Returns the input for an event; several if its members do not fit into one variable. */
+  /**
+   * Returns the input for an event, split over several runs if the event's members do not fit into one variable.
+   */
   static List<ScriptInput> of(SerfEvent event, Self self, Path confDir) {
     Map<String, String> variables = new TreeMap<>();
     for (Map.Entry<String, String> tag : new TreeMap<>(self.tags()).entrySet()) {
@@ -108,7 +107,9 @@ record ScriptInput(Map<String, String> environment, byte[] stdin) {
         .build();
   }
 
-  /** {@code streamPayload} in Serf's {@code invoke.go}. */
+  /**
+   * Appends a newline if one is missing, like {@code streamPayload} in Serf's {@code invoke.go}.
+   */
   private static byte[] withNewline(byte[] bytes) {
     if (bytes.length == 0 || bytes[bytes.length - 1] == '\n') {
       return bytes;
@@ -118,7 +119,9 @@ record ScriptInput(Map<String, String> environment, byte[] stdin) {
     return line;
   }
 
-  /** {@code memberEventStdin} in Serf's {@code invoke.go}, with the tags sorted by name. */
+  /**
+   * Formats a member like {@code memberEventStdin} in Serf's {@code invoke.go}, but with the tags sorted by name.
+   */
   private static void appendLine(StringBuilder out, Member member) {
     InetAddress address = member.addr();
     appendField(out, member.name());
@@ -133,7 +136,9 @@ record ScriptInput(Map<String, String> environment, byte[] stdin) {
     out.append(member.tags().isEmpty() ? "\t\n" : "\n");
   }
 
-  /** {@code eventClean} in Serf's {@code invoke.go}. */
+  /**
+   * Escapes tabs and newlines like {@code eventClean} in Serf's {@code invoke.go}.
+   */
   private static void appendField(StringBuilder out, String text) {
     out.append(text.replace("\t", "\\t").replace("\n", "\\n"));
   }

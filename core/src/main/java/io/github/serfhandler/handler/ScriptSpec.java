@@ -15,15 +15,12 @@ import java.util.regex.Pattern;
 
 /**
  * A script to run for events. Immutable.
- *
- * @param role runs only on nodes with this role, or with one of several with a comma between them;
- *     {@code default} is every node
- * @param on the events
- * @param argv the program and its arguments; {@code /bin/sh -c TEXT} for a shell text
- * @param timeout maximum duration of one call; empty for {@code handlers.timeout}
- * @param dir working directory; empty for that of serf-handler
- * @param name name in log and status, not necessarily unique; if blank, the events and the program
- *     without its arguments, which can be secret
+ * @param role the role, or comma-separated roles, of the nodes that run the script; {@code default} means every node
+ * @param on the events that trigger the script
+ * @param argv the program and its arguments; {@code /bin/sh -c TEXT} for a shell command
+ * @param timeout the maximum duration of one call; empty to use {@code handlers.timeout}
+ * @param dir the working directory; empty for that of serf-handler
+ * @param name the name in logs and status output, which need not be unique; if blank, it is derived from the events and the program, omitting the arguments because they may be secret
  */
 public record ScriptSpec(
     String role,
@@ -35,7 +32,9 @@ public record ScriptSpec(
   private static final int MAX_NAME_LENGTH = 80;
   private static final String SHELL = "/bin/sh";
 
-  /** The first program of a shell text, after variables, which can be secret. */
+  /**
+   * Matches the first program of a shell command, skipping variable assignments, which may be secret.
+   */
   private static final Pattern FIRST_PROGRAM =
       Pattern.compile("^\\s*(?:(?:exec|env|\\w+=(?:'[^']*'|\"[^\"]*\"|[^\\s'\"])*)\\s+)*(\\S*)");
 
@@ -61,13 +60,17 @@ public record ScriptSpec(
     }
   }
 
-  /** Creates a script for every node, with the defaults. */
+  /**
+   * Creates a script that runs on every node, with default settings.
+   */
   public static ScriptSpec of(EventFilter on, List<String> argv) {
     return new ScriptSpec(
         SerfHandlerProxy.DEFAULT, on, argv, Optional.empty(), Optional.empty(), "");
   }
 
-  /** Returns the arguments that run a shell text as Serf does: {@code /bin/sh -c TEXT}. */
+  /**
+   * Returns the arguments that run a shell command as Serf does: {@code /bin/sh -c TEXT}.
+   */
   public static List<String> shell(String text) {
     return List.of(SHELL, "-c", text);
   }
@@ -95,8 +98,7 @@ public record ScriptSpec(
   }
 
   /**
-   * Parses a filter of Serf. Unlike in Serf, blanks around the events are ignored.
-   *
+   * Parses a Serf event filter. Unlike Serf, this ignores whitespace around the event names.
    * @throws IllegalArgumentException if the filter is invalid
    */
   public static EventFilter filter(String text) {
@@ -107,7 +109,9 @@ public record ScriptSpec(
     return EventFilter.parse(events.toString());
   }
 
-  /** Returns the line of Serf, with the other values in brackets. */
+  /**
+   * Returns the script in the syntax of Serf's {@code event_handlers}, followed by its other settings in parentheses.
+   */
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder(line(on, argv));

@@ -12,9 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The base class of handlers. Override methods for member events, and register methods for user
- * events and queries in the constructor:
- *
+ * The base class of handlers. Override methods for member events, and register methods for user events and queries in the constructor:
  * <pre>{@code
  * final class WebHandler extends SerfHandler {
  *   WebHandler() {
@@ -28,24 +26,13 @@ import org.jspecify.annotations.Nullable;
  *   public void memberJoin(MemberEvent event) { ... }
  * }
  * }</pre>
- *
- * <p>Only registered methods can be called by a name from the network.
- *
- * <p>Each object gets one call at a time, not always on the same thread; other handlers run in
- * parallel. A call sees what earlier calls have written. An exception is logged and counted, and
- * the call is not repeated. A call that takes longer than {@code handlers.timeout} is interrupted.
- *
- * <p>Under {@code event}, Serf starts a process with a new object for each event. Under {@code
- * agent}, the object lives as long as the process:
- *
+ * <p>An event name from the network can invoke only a registered method.
+ * <p>Each instance receives one call at a time, not always on the same thread, while other handlers run in parallel. The writes of earlier calls are visible to later calls. An exception is logged and counted, and the call is not retried. A call that takes longer than {@code handlers.timeout} is interrupted.
+ * <p>Under {@code event}, Serf starts a new process, and thus a new instance, for each event. Under {@code agent}, the instance lives as long as the process, and these guarantees apply:
  * <ul>
- *   <li>User events and queries arrive in the order of the agent, each at most once. Some can be
- *       missing: while serf-handler or the connection to the agent is down, and when the queue of
- *       the handler is full (the oldest are dropped). Each loss is counted and logged.
- *   <li>Member events are the difference between the members at the last call and now. Changes that
- *       cancel each other out are not delivered. After a start, all live members are delivered as
- *       joined.
- *   <li>There is no order between member events and the others.
+ * <li>User events and queries are delivered at most once, in the order in which the Serf agent sent them. They can be lost while serf-handler or its connection to the Serf agent is down, and when the handler's queue is full, in which case the oldest are dropped. Each loss is counted and logged.
+ * <li>Member events describe the difference between the members at the last call and the current members. Changes that cancel each other out are not delivered. After a start, all live members are delivered as joined.
+ * <li>Member events are not ordered relative to user events and queries.
  * </ul>
  */
 public class SerfHandler implements Handler {
@@ -55,38 +42,43 @@ public class SerfHandler implements Handler {
 
   /** Handles a user event. */
   @FunctionalInterface
-  @SuppressWarnings("deprecation") // So that a lambda fits only one onEvent best.
+  // Extends the deprecated interface so that a lambda selects one onEvent overload unambiguously.
+  @SuppressWarnings("deprecation")
   public interface EventMethod extends io.github.serfhandler.handler.EventMethod {
     /**
      * Handles the event.
-     *
-     * @throws Exception if it failed; logged and counted, and the next handler runs
+     * @throws Exception on failure; the exception is logged and counted, and the next handler runs
      */
     @Override
     void handle(UserEvent event) throws Exception;
   }
 
-  /** Answers a query. */
+  /**
+   * Responds to a query.
+   */
   @FunctionalInterface
   @SuppressWarnings("deprecation")
   public interface QueryMethod extends io.github.serfhandler.handler.QueryMethod {
     /**
-     * Answers the query.
-     *
-     * @return the answer; null or an empty one for none
-     * @throws Exception if it failed; logged and counted, and the sender gets an error
+     * Responds to the query.
+     * @return the response; null or empty to send none
+     * @throws Exception on failure; the exception is logged and counted, and the sender receives an error
      */
     @Override
     @Nullable Payload answer(QueryEvent query) throws Exception;
   }
 
-  /** Creates a handler without methods. */
+  /**
+   * Creates a handler with no registered methods.
+   */
   protected SerfHandler() {}
 
   /** Handles members that joined. */
   public void memberJoin(MemberEvent event) throws Exception {}
 
-  /** Handles members that left on purpose. */
+  /**
+   * Handles members that left gracefully.
+   */
   public void memberLeave(MemberEvent event) throws Exception {}
 
   /** Handles members that stopped responding. */
@@ -95,13 +87,14 @@ public class SerfHandler implements Handler {
   /** Handles members with new tags or addresses. */
   public void memberUpdate(MemberEvent event) throws Exception {}
 
-  /** Handles members that the agent forgot, usually a day after they failed or left. */
+  /**
+   * Handles members that the Serf agent has reaped, usually a day after they failed or left.
+   */
   public void memberReap(MemberEvent event) throws Exception {}
 
   /**
-   * Registers a method for user events with a name. Call this in the constructor.
-   *
-   * @throws IllegalArgumentException if there is one for this name
+   * Registers a method for the user events with the given name. Call this in the constructor.
+   * @throws IllegalArgumentException if a method is already registered for this name
    */
   protected final void onEvent(String name, EventMethod method) {
     if (events.putIfAbsent(name, method) != null) {
@@ -110,9 +103,8 @@ public class SerfHandler implements Handler {
   }
 
   /**
-   * Registers a method for queries with a name. Call this in the constructor.
-   *
-   * @throws IllegalArgumentException if there is one for this name
+   * Registers a method for the queries with the given name. Call this in the constructor.
+   * @throws IllegalArgumentException if a method is already registered for this name
    */
   protected final void onQuery(String name, QueryMethod method) {
     if (queries.putIfAbsent(name, method) != null) {
@@ -184,7 +176,9 @@ public class SerfHandler implements Handler {
     return name.isEmpty() ? getClass().getName() : name;
   }
 
-  /** Returns whether there is a method for the event. */
+  /**
+   * Returns whether this handler has registered or overridden a method for the event.
+   */
   @Override
   public boolean wants(SerfEvent event) {
     if (event instanceof MemberEvent members) {
@@ -208,7 +202,7 @@ public class SerfHandler implements Handler {
       return getClass().getMethod(method, MemberEvent.class).getDeclaringClass()
           != SerfHandler.class;
     } catch (NoSuchMethodException e) {
-      throw new IllegalStateException(e); // It is above.
+      throw new IllegalStateException(e); // Cannot happen: this class declares the method.
     }
   }
 

@@ -22,43 +22,50 @@ import java.util.SortedMap;
 import java.util.function.Consumer;
 
 /**
- * A service as HAProxy should have it. Immutable.
- *
- * @param path the path of HTTP checks, if more than half of the checked servers want it, so that no
- *     single node takes the others out of use; empty for checks by a connection
- * @param checked whether spare servers have a check
- * @param servers each address and port once
+ * The desired state of the HAProxy backend for one service. Immutable.
+ * @param path the path for HTTP health checks; empty for TCP connection checks. A path is used only if more than half of the checked servers request it, so that a single node cannot take the others out of rotation
+ * @param checked whether spare servers have a health check
+ * @param servers the servers, one per address and port
  */
 record Backend(ServiceName service, Optional<String> path, boolean checked, List<Server> servers) {
-  /** The environment variable of HAProxy whose line precedes the backends of a generated file. */
+  /**
+   * The HAProxy environment variable whose {@code setenv} line precedes the backends in a generated file.
+   */
   static final String VARIABLE = "SERF_HANDLER_SHAPE";
 
   private static final int MAX_NODE = 100;
 
-  /** Returns the name in HAProxy's configuration. */
+  /**
+   * Returns the backend's name in HAProxy's configuration.
+   */
   String name() {
     return service.joined();
   }
 
   /**
-   * An instance, and the name of its server in the file. Immutable.
-   *
-   * @param weight 0 if it is down
-   * @param down whether it is out of service; it keeps its server, which gets no connections
+   * A service instance and the name of its server in the configuration file. Immutable.
+   * @param weight the server's weight; 0 if the instance is down
+   * @param down whether the instance is out of rotation; it keeps its server, which receives no connections
    */
   record Server(Instance instance, String name, int weight, boolean checked, boolean down) {
-    /** Returns address and port as {@link RunningServer#place}. */
+    /**
+     * Returns the address and port in the format of {@link RunningServer#place}.
+     */
     String place() {
       return Addresses.text(instance.addr()) + ' ' + instance.port();
     }
   }
 
-  /** Returns the sections of a generated file. */
+  /**
+   * Returns a reader for the service sections of a generated file.
+   */
   static WrittenServices written(Path file) {
     return new WrittenServices(file, "\n    setenv " + VARIABLE, List.of("backend", "listen"));
   }
 
-  /** Returns the backends of the present file, and those of new services, sorted by name. */
+  /**
+   * Returns the backends in the current file plus those of new services, sorted by name.
+   */
   static List<Backend> all(HaproxySettings settings, Snapshot snapshot) {
     return all(
         settings,
@@ -74,9 +81,8 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
   }
 
   /**
-   * Returns the backends of the next file, sorted by name.
-   *
-   * @param kept adds the services that keep their backends without an instance
+   * Returns the backends for the next version of the file, sorted by name.
+   * @param kept adds the services that keep their backends although they have no instances
    */
   static List<Backend> all(
       HaproxySettings settings,
@@ -106,7 +112,7 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
     Set<String> names = new HashSet<>();
     List<String> checks = new ArrayList<>(instances.size());
     for (Instance instance : instances) {
-      // The same place under two names would get twice its share.
+      // An endpoint listed under two names would receive twice its share of traffic.
       InetSocketAddress place = new InetSocketAddress(instance.addr(), instance.port());
       if (!places.add(place)) {
         continue;
@@ -128,9 +134,7 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
   }
 
   /**
-   * Returns {@code NODE:PORT}. HAProxy allows {@code A-Z a-z 0-9 . : _ -} ({@code invalid_char()}
-   * in its tools.c). If the name of a node has other characters or is too long, it is cut, and a
-   * hash follows.
+   * Returns the server name {@code NODE:PORT}. HAProxy allows only {@code A-Z a-z 0-9 . : _ -} ({@code invalid_char()} in its tools.c). If the node name has other characters or is too long, it is sanitized and truncated, and a hash is appended.
    */
   static String serverName(Instance instance) {
     String node = instance.node();
@@ -146,7 +150,9 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
     return node + ":" + instance.port();
   }
 
-  /** Returns 32 hexadecimal digits. */
+  /**
+   * Returns a hash of the text as 32 hexadecimal digits.
+   */
   static String hash(String text) {
     return HexFormat.of().formatHex(Sha256.of(text.getBytes(StandardCharsets.UTF_8)), 0, 16);
   }

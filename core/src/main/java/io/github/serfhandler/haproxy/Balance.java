@@ -7,18 +7,30 @@ import java.util.Locale;
  * (configuration manual, 4.2, {@code balance}).
  */
 public enum Balance {
-  /** In turns by weight; at most 4095 servers a backend. */
+  /**
+   * Weighted round robin; at most 4095 servers per backend.
+   */
   ROUNDROBIN,
-  /** To the server with the fewest connections for its weight. */
+  /**
+   * Picks the server with the fewest connections relative to its weight.
+   */
   LEASTCONN,
-  /** To the first server that is not full; weights do not count. */
+  /**
+   * Picks the first server that is not full; weights are ignored.
+   */
   FIRST,
-  /** To one of two random servers. */
+  /**
+   * Picks one of two randomly chosen servers.
+   */
   RANDOM,
-  /** By the address of the client, with {@code hash-type consistent}. */
+  /**
+   * Hashes the client's address, with {@code hash-type consistent}.
+   */
   SOURCE;
 
-  /** Returns the word in the file. */
+  /**
+   * Returns the keyword in HAProxy's configuration.
+   */
   public String word() {
     return name().toLowerCase(Locale.ROOT);
   }

@@ -14,7 +14,9 @@ import java.nio.file.Path;
 public final class HaproxyLive implements Live {
   private final LiveUpdate updater;
 
-  /** Creates one for the socket of these settings. */
+  /**
+   * Creates an updater for the runtime socket in the given settings.
+   */
   public HaproxyLive(HaproxySettings settings) {
     updater = new HaproxyUpdater(settings);
   }

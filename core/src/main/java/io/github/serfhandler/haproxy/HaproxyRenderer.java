@@ -25,23 +25,19 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Renders {@code haproxy.cfg}, a complete configuration for HAProxy 2.4 and newer with a backend
- * for each service, or {@code haproxy_PRODUCT.cfg} with those of one product.
- *
- * <p>A service keeps its section when its last instance leaves: HAProxy then answers 503 or closes
- * the connection. Deleting the file removes backends without instances.
- *
- * <p>An environment variable of HAProxy holds a hash of everything except the servers. So {@link
- * HaproxyUpdater} knows whether the running HAProxy needs a reload.
+ * Renders {@code haproxy.cfg}, a complete configuration for HAProxy 2.4 and newer with a backend for each service, or {@code haproxy_PRODUCT.cfg} with the backends of one product.
+ * <p>A service keeps its section when its last instance leaves, so HAProxy responds with 503 or closes the connection. Deleting the file removes the backends that have no instances.
+ * <p>The file sets an HAProxy environment variable to a hash of everything except the servers. {@link HaproxyUpdater} reads that variable to decide whether the running HAProxy needs a reload.
  */
 public final class HaproxyRenderer implements Renderer {
   /**
-   * The address and port of spare servers: nothing listens there. Not {@code 0.0.0.0}, which means
-   * the address that the client connected to.
+   * The placeholder address of spare servers, on which nothing listens. It is not {@code 0.0.0.0}, because HAProxy would then use the address that the client connected to.
    */
   private static final String NOWHERE = "127.0.0.1:1";
 
-  /** HAProxy loads another file with {@code global} and {@code defaults}. */
+  /**
+   * The {@code head} value that means that HAProxy loads {@code global} and {@code defaults} from another file.
+   */
   private static final Path NO_HEAD = Path.of("/dev/null");
 
   private static final int MAX_HEAD_BYTES = 4 * 1024 * 1024;
@@ -71,7 +67,9 @@ public final class HaproxyRenderer implements Renderer {
     return true;
   }
 
-  /** Returns whether the settings name the service; if they name none, all count. */
+  /**
+   * Returns whether the settings name the service. If they name no services, every service that the file may contain counts as used.
+   */
   @Override
   public boolean uses(ServiceName service) {
     return declared.isEmpty() ? settings.has(service) : declared.contains(service);
@@ -100,7 +98,9 @@ public final class HaproxyRenderer implements Renderer {
         && !headRead.equals(FileFingerprint.of(settings.head().get()));
   }
 
-  /** Returns whether the user's file is private: it may contain passwords. */
+  /**
+   * Returns whether the user's {@code head} file is not world-readable, in which case it may contain passwords.
+   */
   @Override
   public boolean isSecret() {
     return settings.head().filter(FileAccess::isPrivate).isPresent();
@@ -175,7 +175,9 @@ public final class HaproxyRenderer implements Renderer {
     return id;
   }
 
-  /** Returns the environment variable for the hash: one HAProxy may load several files. */
+  /**
+   * Returns the name of the environment variable that holds the hash. The name depends on the file's path, because one HAProxy may load several files.
+   */
   static String variable(HaproxySettings settings) {
     return settings
         .file()
@@ -208,7 +210,9 @@ public final class HaproxyRenderer implements Renderer {
             settings.mode() == HaproxySettings.Mode.HTTP ? "    timeout http-request 10s\n" : "");
   }
 
-  /** Returns the user's file, with a character for each byte. */
+  /**
+   * Reads the user's {@code head} file as ISO 8859-1, so that each byte becomes one character.
+   */
   private static String read(Path head) {
     if (head.equals(NO_HEAD)) {
       return "";
@@ -240,8 +244,7 @@ public final class HaproxyRenderer implements Renderer {
   }
 
   /**
-   * Returns the lines of a section before its servers. A service with a bind has one section for
-   * both sides: HAProxy 3.3 and newer reject a frontend and a backend with one name.
+   * Returns the lines of a section that precede its servers. A service with a bind gets a single {@code listen} section, because HAProxy 3.3 and newer reject a frontend and a backend with the same name.
    */
   private String head(Backend backend) {
     StringBuilder out = new StringBuilder(160);
@@ -258,10 +261,10 @@ public final class HaproxyRenderer implements Renderer {
       out.append("    hash-type consistent\n");
     }
     if (backend.path().isPresent()) {
-      // Alone, the option asks by HTTP/1.0 and without a host, which some servers reject.
+      // By default, the option sends an HTTP/1.0 request without a Host header, which some servers reject.
       out.append("    option httpchk\n    http-check send meth GET uri ");
       out.append(backend.path().get()).append(" ver HTTP/1.1 hdr Host ");
-      // A server that rejects the host works, and says nothing else.
+      // Accept 400 and 421: a server that rejects the Host header is running, and reveals nothing more.
       out.append(settings.host(backend.service())).append("\n    http-check expect status ");
       out.append("200-400,421\n");
     }

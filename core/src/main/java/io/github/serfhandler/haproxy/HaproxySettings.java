@@ -12,21 +12,19 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The settings of a file for HAProxy. Immutable.
- *
- * @param product the only product of the file; empty for all
- * @param mode the protocol of services without their own
- * @param balance the algorithm of services without their own
- * @param host the host that HTTP checks of services without their own ask for
- * @param binds the addresses of frontends
- * @param services services that always have a backend, with their own settings
- * @param slots spare servers of each backend, which are filled at run time
+ * The settings of a generated HAProxy configuration file. Immutable.
+ * @param product the only product in the file; empty for all products
+ * @param mode the default protocol of services
+ * @param balance the default load-balancing algorithm of services
+ * @param host the default Host header of HTTP checks
+ * @param binds the addresses of the frontends
+ * @param services the services that always have a backend, with their own settings
+ * @param slots the number of spare servers per backend, which are filled at run time
  * @param socket the absolute path of the runtime socket
- * @param head the user's file with {@code global} and {@code defaults}, instead of ours; {@code
- *     /dev/null} if HAProxy loads another file with them
+ * @param head the user's file with the {@code global} and {@code defaults} sections, which replace the generated ones; {@code /dev/null} if HAProxy loads them from another file
  * @param drain how long the connections of a drained server may last before its slot is reused
- * @param file where the generated file is; empty if unknown
- * @param elsewhere services whose backends are in another file
+ * @param file the path of the generated file; empty if unknown
+ * @param elsewhere selects the services whose backends are in another file
  */
 public record HaproxySettings(
     Optional<String> product,
@@ -52,9 +50,13 @@ public record HaproxySettings(
 
   /** The protocol between HAProxy and the servers. */
   public enum Mode {
-    /** A connection goes to one server. */
+    /**
+     * All traffic of a connection goes to one server.
+     */
     TCP,
-    /** Each request may go to another server. */
+    /**
+     * Each request may go to a different server.
+     */
     HTTP;
 
     String word() {
@@ -62,7 +64,9 @@ public record HaproxySettings(
     }
   }
 
-  /** The settings of one service; empty ones are those of the file. Immutable. */
+  /**
+   * The settings of one service. Empty values fall back to the file's defaults. Immutable.
+   */
   public record ServiceSettings(
       Optional<Mode> mode, Optional<Balance> balance, Optional<String> host) {}
 
@@ -73,9 +77,8 @@ public record HaproxySettings(
   }
 
   /**
-   * Returns the host, which may have a port.
-   *
-   * @throws IllegalArgumentException if it is none
+   * Validates and returns a host name, which may include a port.
+   * @throws IllegalArgumentException if it is invalid
    */
   public static String requireHost(String host) {
     if (!host.matches("[A-Za-z0-9._-]{1,253}(:[0-9]{1,5})?")) {
@@ -84,17 +87,23 @@ public record HaproxySettings(
     return host;
   }
 
-  /** Begins with the defaults. */
+  /**
+   * Returns a builder with the default settings.
+   */
   public static Builder builder() {
     return new Builder();
   }
 
-  /** Returns these settings for the file at this path, which keeps its backends. */
+  /**
+   * Returns a copy for the file at the given path, whose existing backends are then kept.
+   */
   HaproxySettings at(Path path) {
     return with(Optional.of(path), elsewhere);
   }
 
-  /** Returns these settings without backends of other files; {@link #declared} ones stay. */
+  /**
+   * Returns a copy that omits the services whose backends are in other files. {@link #declared Declared} services are kept.
+   */
   public HaproxySettings without(Predicate<ServiceName> others) {
     return with(file, others);
   }
@@ -132,8 +141,7 @@ public record HaproxySettings(
   }
 
   /**
-   * Returns the file with the state of the servers, which HAProxy reads when it reloads. Empty
-   * without a socket, or if HAProxy would need quotes for its path.
+   * Returns the server state file, which HAProxy reads when it reloads. Empty if there is no socket, or if the path would need quoting in HAProxy's configuration.
    */
   Optional<Path> stateFile() {
     return file.filter(path -> socket.isPresent())
@@ -142,8 +150,7 @@ public record HaproxySettings(
   }
 
   /**
-   * Builds {@link HaproxySettings}. By default all products, {@link Mode#TCP}, {@link
-   * Balance#ROUNDROBIN}, one minute of {@code drain}, and 8 slots with a socket. Not thread-safe.
+   * Builds {@link HaproxySettings}. The defaults are all products, {@link Mode#TCP}, {@link Balance#ROUNDROBIN}, a {@code drain} of one minute, and 8 slots if there is a socket. Not thread-safe.
    */
   public static final class Builder {
     private Optional<String> product = Optional.empty();

@@ -46,30 +46,37 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Updates the servers of a running HAProxy through its runtime socket: fills spare servers, drains
- * and removes unwanted ones, sets weights. Confined to one thread.
- *
- * <p>Each update reads the servers of HAProxy and applies an {@link UpdatePlan}. A reload is needed
- * if HAProxy runs with an older file that differs in more than servers, or has too few slots.
+ * Updates the servers of a running HAProxy through its runtime socket: fills spare servers, drains and removes unwanted servers, and sets weights. Confined to one thread.
+ * <p>Each update reads HAProxy's server state and applies an {@link UpdatePlan}. A reload is needed if HAProxy is running with an older file that differs in more than its servers, or if it has too few slots.
  */
 public final class HaproxyUpdater implements LiveUpdate {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final long ADDRESS_POLL_MILLIS = 10;
   private static final int MAX_LOGGED = 500;
 
-  /** While connections end, or a server fails. */
+  /**
+   * The update interval while a server is draining or failing its check.
+   */
   private static final Duration SHORT_DELAY = Duration.ofSeconds(1);
 
-  /** HAProxy may have ended, or been restarted with an older file. */
+  /**
+   * The update interval otherwise. Polling detects that HAProxy has exited or was restarted with an older file.
+   */
   private static final Duration DELAY = Duration.ofSeconds(3);
 
-  /** How long a service may fail until its own node has to know that. */
+  /**
+   * How long a server must fail HAProxy's check before it is reported as unreachable. By then, its own node would have detected a failure of the service itself.
+   */
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
-  /** The answers 400 Bad Request and 421 Misdirected Request to a check. */
+  /**
+   * Matches a check that received 400 Bad Request or 421 Misdirected Request.
+   */
   private static final Pattern REJECTED = Pattern.compile("^(?:\\* )?L7[A-Z]+/4(?:00|21)\\b");
 
-  /** The result of a check: HAProxy's code, the status of the answer, and a description. */
+  /**
+   * Matches a check result: HAProxy's code, the response status, and a description.
+   */
   private static final Pattern RESULT = Pattern.compile("(?:\\* )?(\\w+)/?(\\d*)(?:, )?(.*)");
 
   private static final Set<MemberStatus> GRACEFUL =
@@ -84,7 +91,9 @@ public final class HaproxyUpdater implements LiveUpdate {
   private String savedState = "";
   private String saveProblem = "";
 
-  /** Since when HAProxy's own checks of servers fail, by their paths. */
+  /**
+   * The time since which each server has been failing HAProxy's check, keyed by {@link RunningServer#path}.
+   */
   private final Map<String, Long> stoppedSince = new HashMap<>();
 
   private boolean hasLooked;
@@ -117,7 +126,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   @Override
   public Result update(Snapshot snapshot) throws LiveUpdateException, InterruptedException {
     if (settings.stateFile().isPresent() && Files.notExists(settings.stateFile().get())) {
-      String unused = save("1\n"); // HAProxy warns if it is missing.
+      String unused = save("1\n"); // HAProxy warns if the state file is missing.
     }
     List<Backend> desired = Backend.all(settings, snapshot);
     boolean current = isCurrent(socket.send("show env " + HaproxyRenderer.variable(settings)));
@@ -157,8 +166,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   /**
-   * Returns what HAProxy does not reach although it works for its own node. That one knows of a
-   * failure of the service itself after some seconds.
+   * Returns the instances that HAProxy cannot reach although their own nodes consider them healthy. A failure is reported only after a grace period, in which the instance's node would detect a failure of the service itself.
    */
   private List<Unreached> unreached(List<Backend> desired, List<RunningServer> actual)
       throws LiveUpdateException, InterruptedException {
@@ -170,7 +178,8 @@ public final class HaproxyUpdater implements LiveUpdate {
       Map<String, String> nodes = new HashMap<>();
       backend.servers().stream()
           .filter(server -> server.checked() && !server.down())
-          .filter(server -> !server.instance().source().down()) // Its node says why.
+          // The instance's own node already reports why it is down.
+          .filter(server -> !server.instance().source().down())
           .forEach(server -> nodes.put(server.place(), server.instance().node()));
       SortedMap<String, String> reasons = new TreeMap<>();
       SortedMap<String, String> rejections = new TreeMap<>();
@@ -182,7 +191,7 @@ public final class HaproxyUpdater implements LiveUpdate {
         String check = checks.getOrDefault(server.path(), "");
         if (server.stopped()) {
           stopped.add(server.path());
-          // What has failed before the start of this process has had its time.
+          // A failure that predates this process gets no further grace period.
           stoppedSince.putIfAbsent(server.path(), hasLooked ? now : now - PATIENCE.toNanos());
         }
         long since = server.stopped() ? stoppedSince.getOrDefault(server.path(), now) : now;
@@ -205,7 +214,9 @@ public final class HaproxyUpdater implements LiveUpdate {
     return unreached;
   }
 
-  /** Returns the result of a check without HAProxy's codes (management guide, 9.1). */
+  /**
+   * Translates HAProxy's check status codes into plain text (management guide, 9.1).
+   */
   static Reason cause(String check) {
     Matcher result = RESULT.matcher(check);
     if (!result.matches()) {
@@ -229,8 +240,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   /**
-   * Returns the instances without a server that gets requests: none has their address, or it is out
-   * of use, or its check fails.
+   * Returns the instances that receive no requests from HAProxy: no server has their address, the server is out of rotation, or its check fails.
    */
   @Override
   public Map<Instance, Problem> unused(
@@ -262,7 +272,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     if (server.isOut()) {
       String state =
           "HAProxy keeps %s %s".formatted(path, server.isMaint() ? "in maintenance" : "drained");
-      // The weight is the mark of serf-handler, see UpdatePlan.
+      // Weight 0 marks a server that serf-handler took out of rotation; see UpdatePlan.
       return Optional.of(
           server.weight() == 0
               ? problem(state)
@@ -290,7 +300,9 @@ public final class HaproxyUpdater implements LiveUpdate {
     return Problem.critical(ProblemCode.HAPROXY_SERVER_UNUSED, text);
   }
 
-  /** Returns whether the hash that HAProxy was started with is the one in the present file. */
+  /**
+   * Returns whether the hash that HAProxy was started with matches the one in the current file.
+   */
   private boolean isCurrent(String variable) {
     String line = "    setenv " + variable.strip().replaceFirst("=", " ");
     if (settings.file().isEmpty()) {
@@ -303,7 +315,9 @@ public final class HaproxyUpdater implements LiveUpdate {
     }
   }
 
-  /** Writes the state of the servers for the next reload; returns why that failed, or nothing. */
+  /**
+   * Writes the server state file for the next reload. Returns an error message, or an empty string on success.
+   */
   private String save(String state) {
     if (settings.stateFile().isEmpty() || state.equals(savedState)) {
       return "";
@@ -312,7 +326,8 @@ public final class HaproxyUpdater implements LiveUpdate {
       store.writeUnsynced(
           settings.stateFile().get(),
           state.getBytes(StandardCharsets.UTF_8),
-          FileAccess.mode(0644)); // HAProxy may run as another user.
+          // The file is world-readable because HAProxy may run as another user.
+          FileAccess.mode(0644));
       savedState = state;
       return "";
     } catch (StoreException e) {
@@ -322,8 +337,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   /**
-   * Returns which servers keep their connections: those whose node left, or is alive and does not
-   * announce the instance any more, until they have no connections or had enough time.
+   * Returns a predicate for the unwanted servers that may finish their connections. A server qualifies if its node left gracefully, or is alive and no longer announces the instance. It stops qualifying when it has no connections or the drain timeout has expired.
    */
   private Predicate<RunningServer> finishing(Snapshot snapshot, List<RunningServer> actual)
       throws LiveUpdateException, InterruptedException {
@@ -346,7 +360,9 @@ public final class HaproxyUpdater implements LiveUpdate {
     };
   }
 
-  /** Remembers since when servers are drained. After a restart, they get the full time again. */
+  /**
+   * Records when each server began to drain. After serf-handler restarts, the drain timeout starts again.
+   */
   private void rememberDraining(UpdatePlan plan) {
     Set<String> keys = new HashSet<>();
     plan.draining.forEach(server -> keys.add(key(server)));

@@ -2,13 +2,12 @@ package io.github.serfhandler.haproxy;
 
 /**
  * A server of the running HAProxy (management guide, 9.3, {@code show servers state}). Immutable.
- *
- * @param addr its address, without brackets
- * @param port 0 if it has none
- * @param admin {@code SRV_ADMF_*} in HAProxy's {@code server-t.h}: the states that somebody forced
+ * @param addr the address, without brackets
+ * @param port the port; 0 if the server has none
+ * @param admin the administrative state flags, {@code SRV_ADMF_*} in HAProxy's {@code server-t.h}
  * @param weight the last weight that was set
- * @param check {@code CHK_ST_*}
- * @param stopped whether it is in maintenance, or its check failed
+ * @param check the check state flags, {@code CHK_ST_*}
+ * @param stopped whether the server is in maintenance or its check has failed
  */
 record RunningServer(
     String backend,
@@ -25,43 +24,57 @@ record RunningServer(
   private static final int CHECK_ENABLED = 0x04;
 
   /**
-   * Returns whether it gets no connections. Ignores 0x04, which the configuration sets for ever.
+   * Returns whether the server was forced into maintenance and receives no connections. Ignores the flag 0x04, which the configuration file sets permanently.
    */
   boolean isMaint() {
     return (admin & FORCED_MAINT) != 0;
   }
 
-  /** Returns whether it gets no new connections. */
+  /**
+   * Returns whether the server is draining and receives no new connections.
+   */
   boolean isDrain() {
     return (admin & FORCED_DRAIN) != 0 && !isMaint();
   }
 
-  /** Returns whether maintenance or drain was forced. */
+  /**
+   * Returns whether the server was forced into maintenance or drain.
+   */
   boolean isOut() {
     return forced() != 0;
   }
 
-  /** Returns the forced states without those of the configuration. */
+  /**
+   * Returns the forced maintenance and drain flags, without the flags that come from the configuration file.
+   */
   int forced() {
     return admin & (FORCED_MAINT | FORCED_DRAIN);
   }
 
-  /** Returns whether its line has a check; otherwise it can never be checked. */
+  /**
+   * Returns whether the server is configured with a check. Without one, checks cannot be enabled at run time.
+   */
   boolean hasCheck() {
     return (check & CHECK_CONFIGURED) != 0;
   }
 
-  /** Returns whether it is checked, at least when it is not in maintenance. */
+  /**
+   * Returns whether the server's check is enabled. The check does not run during maintenance.
+   */
   boolean isChecked() {
     return hasCheck() && (check & CHECK_ENABLED) != 0;
   }
 
-  /** Returns its name in commands. */
+  /**
+   * Returns {@code BACKEND/SERVER}, the server's name in runtime commands.
+   */
   String path() {
     return backend + "/" + name;
   }
 
-  /** Returns its address and port, with a space between. */
+  /**
+   * Returns the address and port, separated by a space.
+   */
   String place() {
     return addr + ' ' + port;
   }

@@ -8,13 +8,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Parses the answers of a running HAProxy (management guide, 9.1 and 9.3). */
+/**
+ * Parses the responses of HAProxy's runtime API (management guide, 9.1 and 9.3).
+ */
 final class RuntimeResponses {
   private static final int MAX_SHOWN = 120;
 
   private RuntimeResponses() {}
 
-  /** A line of {@code show servers state}, and where its fields are. */
+  /**
+   * A line of {@code show servers state}, with the index of each column by name.
+   */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
   private record Row(String[] fields, Map<String, Integer> columns) {
     String field(String name) throws LiveUpdateException {
@@ -48,7 +52,7 @@ final class RuntimeResponses {
 
     RunningServer server() throws LiveUpdateException {
       String addr = field("srv_addr");
-      InetAddress parsed = Addresses.parse(addr); // A server may also have a name to look up.
+      InetAddress parsed = Addresses.parse(addr); // The address may also be a host name.
       return new RunningServer(
           field("be_name"),
           field("srv_name"),
@@ -61,7 +65,9 @@ final class RuntimeResponses {
     }
   }
 
-  /** Parses a version, the names of columns, and a line for each server. */
+  /**
+   * Parses a server state dump: a version line, a header with the column names, and one line per server.
+   */
   private static List<Row> rows(String answer) throws LiveUpdateException {
     String[] lines = answer.split("\n", -1);
     if (lines.length < 2 || !lines[0].equals("1") || !lines[1].startsWith("# ")) {
@@ -80,7 +86,9 @@ final class RuntimeResponses {
     return rows;
   }
 
-  /** Parses the answer to {@code show servers state}. */
+  /**
+   * Parses the response to {@code show servers state}.
+   */
   static List<RunningServer> servers(String answer) throws LiveUpdateException {
     List<RunningServer> servers = new ArrayList<>();
     for (Row row : rows(answer)) {
@@ -90,9 +98,7 @@ final class RuntimeResponses {
   }
 
   /**
-   * Returns the part of {@code show servers state} that HAProxy must read after a reload: servers
-   * whose check failed, and those that an operator took out of use. A server that was filled at run
-   * time has another name and weight in the file, so it is found by its address.
+   * Returns the part of {@code show servers state} that HAProxy must restore after a reload: servers whose check has failed, and servers that an operator took out of rotation. A slot that was filled at run time has a different name and weight in the file, so servers are matched by address.
    */
   static String stateToKeep(String answer, List<Backend> desired) throws LiveUpdateException {
     Map<String, Backend.Server> wanted = new HashMap<>();
@@ -109,12 +115,12 @@ final class RuntimeResponses {
       if (inFile == null) {
         continue;
       }
-      // Servers that are out of use with weight 0 are those of serf-handler. Without a check,
-      // nothing would start a stopped one again.
+      // Skip servers that are out of rotation with weight 0, which serf-handler controls. Also skip stopped servers without a check, which nothing would bring back up.
       if (server.isOut() ? server.weight() != 0 : server.stopped() && inFile.checked()) {
         row.set("srv_name", inFile.name());
         row.set("srv_admin_state", String.valueOf(server.forced()));
-        row.set("srv_iweight", String.valueOf(server.weight())); // With 0, a drain would end.
+        // An initial weight of 0 would make HAProxy end the drain.
+        row.set("srv_iweight", String.valueOf(server.weight()));
         row.set("srv_time_since_last_change", "0");
         out.append(String.join(" ", row.fields)).append('\n');
       }
@@ -123,8 +129,7 @@ final class RuntimeResponses {
   }
 
   /**
-   * Parses the answer to {@code show stat}: the connections of each {@link RunningServer#path}.
-   * Only the first five columns count, whose text is never quoted.
+   * Parses the response to {@code show stat} into the number of current and queued connections per {@link RunningServer#path}. Only the first five columns are used, which are never quoted.
    */
   static Map<String, Integer> connections(String answer) throws LiveUpdateException {
     if (!answer.startsWith("# pxname,svname,qcur,qmax,scur,")) {
@@ -141,8 +146,7 @@ final class RuntimeResponses {
   }
 
   /**
-   * Parses the same answer: the result of the last check of each {@link RunningServer#path}, {@code
-   * L4CON, Connection refused}. Empty for versions that do not tell it.
+   * Parses the response to {@code show stat} into the last check result per {@link RunningServer#path}, for example {@code L4CON, Connection refused}. Empty for HAProxy versions that do not report it.
    */
   static Map<String, String> checks(String answer) {
     String[] lines = answer.split("\n", -1);
@@ -163,7 +167,9 @@ final class RuntimeResponses {
     return checks;
   }
 
-  /** Splits a line of CSV, where a text may be quoted. */
+  /**
+   * Splits a line of CSV whose fields may be quoted.
+   */
   private static List<String> fields(String line) {
     List<String> fields = new ArrayList<>();
     StringBuilder field = new StringBuilder();
@@ -189,12 +195,16 @@ final class RuntimeResponses {
             .formatted(what, shown(answer)));
   }
 
-  /** Returns a number without sign and leading zeros, or -1. */
+  /**
+   * Parses a decimal number that has no sign or leading zeros; -1 if the text is not such a number.
+   */
   private static int parse(String text) {
     return text.matches("0|[1-9][0-9]{0,8}") ? Integer.parseInt(text) : -1;
   }
 
-  /** Returns the beginning of an answer on one line, for messages. */
+  /**
+   * Returns the beginning of a response on one line, for messages.
+   */
   static String shown(String text) {
     String start = text.substring(0, Math.min(text.length(), MAX_SHOWN));
     return start.replaceAll("[^ -~]", " ").strip() + (text.length() > MAX_SHOWN ? "..." : "");

@@ -15,8 +15,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Sends commands to the runtime socket of HAProxy, each over its own connection, which HAProxy
- * closes after the answer (management guide, 9.3, non-interactive mode). Confined to one thread.
+ * Sends commands to HAProxy's runtime socket. Each command uses its own connection, which HAProxy closes after the response (management guide, 9.3, non-interactive mode). Confined to one thread.
  */
 final class RuntimeSocket {
   private static final int MAX_ANSWER = 16 * 1024 * 1024;
@@ -25,9 +24,8 @@ final class RuntimeSocket {
   private final Duration timeout;
 
   /**
-   * Creates the client of a socket.
-   *
-   * @param timeout for each command
+   * Creates a client for a socket.
+   * @param timeout the timeout of each command
    */
   RuntimeSocket(Path socket, Duration timeout) {
     this.socket = socket;
@@ -36,13 +34,12 @@ final class RuntimeSocket {
 
   /**
    * Runs commands in order.
-   *
-   * @throws LiveUpdateException if HAProxy rejects one; the others after it do not run
+   * @throws LiveUpdateException if HAProxy rejects a command; the later commands do not run
    */
   void run(List<String> commands) throws LiveUpdateException, InterruptedException {
     for (String command : commands) {
       String reply = send(command);
-      // The reply to an address differs by version; the address is read back instead.
+      // The response to an address change differs between versions, so the address is read back instead.
       if (!command.contains(" addr ") && !reply.isBlank()) {
         throw new LiveUpdateException(
             ("HAProxy rejects \"%s\": %s; check that its configuration is the one written by"
@@ -52,7 +49,9 @@ final class RuntimeSocket {
     }
   }
 
-  /** Sends a command and returns the answer. */
+  /**
+   * Sends a command and returns the response.
+   */
   String send(String command) throws LiveUpdateException, InterruptedException {
     try {
       byte[] request = (command + "\n").getBytes(StandardCharsets.US_ASCII);
@@ -80,7 +79,7 @@ final class RuntimeSocket {
           ("cannot connect to HAProxy at %s: %s; check that it runs with this stats socket, and"
                   + " that this user may write to it")
               .formatted(socket, RuntimeResponses.shown(String.valueOf(e.getMessage())));
-      // The kernel refuses a connection if the process that made the socket has ended.
+      // The kernel refuses the connection if the process that created the socket has exited.
       throw e instanceof ConnectException
           ? new NotRunningException(message, e)
           : new LiveUpdateException(message, e);

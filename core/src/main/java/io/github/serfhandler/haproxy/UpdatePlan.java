@@ -11,36 +11,30 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The commands that bring a running HAProxy closer to the wanted servers. Computed from those two
- * alone, so earlier updates and restarts do not matter. Confined to one thread.
- *
- * <p>A free slot first gets the address of a new server. The next plan, which is made from what
- * HAProxy then reports, puts it into use. So no slot is used with a wrong address, and servers are
- * drained only when those that replace them are ready.
- *
- * <p>Servers that serf-handler takes out of use are marked in HAProxy itself: their weight becomes
- * 0 before they are drained or put into maintenance, and spare servers have it in the file. A
- * server in maintenance or drain with any other weight belongs to an operator and is left alone. No
- * interrupted plan leaves a state that reads as the operator's, or sends traffic to an unwanted
- * address.
+ * The commands that move a running HAProxy towards the desired servers. A plan is computed only from the desired and the actual state, so earlier updates and restarts do not matter. Confined to one thread.
+ * <p>A free slot first receives the address of a new server. The next plan, which is computed from what HAProxy then reports, puts the slot in rotation. A slot is therefore never used with a wrong address, and servers are drained only when their replacements are ready.
+ * <p>Servers that serf-handler takes out of rotation are marked in HAProxy itself: their weight is set to 0 before they are drained or put into maintenance, and spare servers have weight 0 in the file. A server in maintenance or drain with any other weight is controlled by an operator and is left alone. An interrupted plan never leaves a state that looks like an operator's, and never sends traffic to an unwanted address.
  */
 final class UpdatePlan {
   /** The commands to run now, in order (management guide, 9.3). */
   final List<String> commands = new ArrayList<>();
 
-  /** Those that give a slot a new address. After them, another plan is necessary. */
+  /**
+   * The commands that assign a new address to a slot. If there are any, another plan is needed afterwards.
+   */
   final List<String> addresses = new ArrayList<>();
 
-  /** Servers that wait for the end of their connections. */
+  /**
+   * The servers that are waiting for their connections to finish.
+   */
   final Set<RunningServer> draining = new HashSet<>();
 
   private final Predicate<RunningServer> mayFinish;
   private int missing;
 
   /**
-   * Makes the plan. Servers of other backends are left alone.
-   *
-   * @param mayFinish whether a server that is not wanted keeps its connections until they end
+   * Computes the plan. Servers in other backends are left alone.
+   * @param mayFinish tests whether an unwanted server is drained and not disabled immediately
    */
   UpdatePlan(
       List<Backend> desired, List<RunningServer> actual, Predicate<RunningServer> mayFinish) {
@@ -52,7 +46,9 @@ final class UpdatePlan {
     }
   }
 
-  /** Returns whether there are wanted servers without a suitable slot. */
+  /**
+   * Returns whether a desired server has no suitable slot.
+   */
   boolean needsReload() {
     return missing > 0;
   }
@@ -94,14 +90,16 @@ final class UpdatePlan {
     }
   }
 
-  /** Orders servers at one place: in use, taken out by serf-handler, by an operator. */
+  /**
+   * Ranks servers with the same endpoint: in rotation, then taken out by serf-handler, then taken out by an operator.
+   */
   private static int rank(RunningServer server) {
     return !server.isOut() ? 0 : server.weight() == 0 ? 1 : 2;
   }
 
   private void disable(RunningServer server) {
     if (!server.isMaint()) {
-      // The weight of a server that an operator drained is its mark, so it stays.
+      // A nonzero weight marks a server that an operator drained, so keep it.
       if (!server.isDrain()) {
         setWeight(server, 0);
       }
@@ -119,7 +117,8 @@ final class UpdatePlan {
     }
     setCheck(server, wanted);
     if (!wanted.checked() && server.stopped() && !server.isMaint()) {
-      set(server, "health up"); // Its last check stopped it.
+      // The server's last check marked it down, and no further check will run.
+      set(server, "health up");
     }
     if (server.isOut()) {
       set(server, "state ready");
@@ -127,7 +126,9 @@ final class UpdatePlan {
     setWeight(server, wanted.weight());
   }
 
-  /** Gives a free slot the address of a server; returns false if no slot is suitable. */
+  /**
+   * Assigns a server's address to a free slot. Returns false if no slot is suitable.
+   */
   private boolean fill(List<RunningServer> free, Backend.Server wanted) {
     for (RunningServer slot : free) {
       if (!wanted.checked() || slot.hasCheck()) {

@@ -7,7 +7,9 @@ import java.util.List;
 
 /** A JSON array. Immutable. */
 public final class JsonArray implements JsonValue, Iterable<JsonValue> {
-  /** {@code []}. */
+  /**
+   * The empty array, {@code []}.
+   */
   public static final JsonArray EMPTY = new JsonArray(List.of());
 
   private final List<JsonValue> elements;
@@ -32,7 +34,9 @@ public final class JsonArray implements JsonValue, Iterable<JsonValue> {
     return of(List.of(elements));
   }
 
-  /** Returns an array of texts. */
+  /**
+   * Returns an array of strings.
+   */
   public static JsonArray ofTexts(List<String> texts) {
     List<JsonValue> elements = new ArrayList<>(texts.size());
     for (String text : texts) {
@@ -54,7 +58,9 @@ public final class JsonArray implements JsonValue, Iterable<JsonValue> {
     return depth;
   }
 
-  /** Returns the depth of an array or object around these values: 1 if none of them nests. */
+  /**
+   * Returns the nesting depth of an array or object that contains the given values; 1 if they are all scalars.
+   */
   static int depthAround(Collection<JsonValue> values) {
     int deepest = 0;
     for (JsonValue value : values) {

@@ -21,7 +21,9 @@ public final class JsonArrayReader {
   private static final int END = -1;
   private static final int BUFFER_SIZE = 8192;
 
-  /** Text and indentation need far less memory than values, so an object may have more of them. */
+  /**
+   * Strings and whitespace need far less memory than values, so with them an object may exceed its length limit by this factor.
+   */
   private static final int TEXT_FACTOR = 8;
 
   private final InputStream in;
@@ -91,7 +93,9 @@ public final class JsonArrayReader {
     return Optional.of(new JsonReader(text).startingAt(objectLine, objectColumn).read().asObject());
   }
 
-  /** Returns the line in which the last object began. */
+  /**
+   * Returns the number of the line on which the last object began.
+   */
   public int line() {
     return objectLine;
   }

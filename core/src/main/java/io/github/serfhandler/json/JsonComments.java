@@ -1,17 +1,19 @@
 package io.github.serfhandler.json;
 
 /**
- * Makes strict JSON of what editors and .NET write: comments, and a comma after the last member or
- * element, become blanks. So every other character keeps its line and column. Stateless.
+ * Converts JSON with comments and trailing commas, as editors and .NET write it, to strict JSON. The comments and trailing commas are replaced with spaces, so every other character keeps its line and column. Stateless.
  */
 final class JsonComments {
   private JsonComments() {}
 
-  /** Returns the text with blanks instead of them. Other faults stay. */
+  /**
+   * Replaces comments and trailing commas with spaces. Other syntax errors are left unchanged.
+   */
   static String blank(String text) {
     char[] out = text.toCharArray();
-    int comma = -1; // The last one, if it follows a value and nothing follows it.
-    char before = '{'; // The last character that is no blank and in no comment.
+    // The index of a possible trailing comma, which follows a value and has nothing after it yet.
+    int comma = -1;
+    char before = '{'; // The last character outside whitespace and comments.
     for (int i = 0; i < out.length; i++) {
       char c = out[i];
       if (c == '/') {
@@ -36,7 +38,9 @@ final class JsonComments {
     return new String(out);
   }
 
-  /** Returns the index after the comment that starts here; -1 if none does, or it has no end. */
+  /**
+   * Returns the index after the comment that starts at {@code start}; -1 if no comment starts there or it is unterminated.
+   */
   private static int commentEnd(String text, int start) {
     if (text.startsWith("//", start)) {
       int end = text.indexOf('\n', start);
@@ -46,7 +50,9 @@ final class JsonComments {
     return end < 0 ? -1 : end + 2;
   }
 
-  /** Returns the index of the quote that ends a text. */
+  /**
+   * Returns the index of the closing quote of a string.
+   */
   private static int textEnd(String text, int start) {
     int i = start + 1;
     while (i < text.length() && text.charAt(i) != '"') {

@@ -3,9 +3,7 @@ package io.github.serfhandler.json;
 import java.math.BigDecimal;
 
 /**
- * A JSON number, kept as it was written, so that no digits are lost. Two numbers are equal if they
- * are written alike: {@code 1} and {@code 1.0} are not. Immutable.
- *
+ * A JSON number that keeps its original text, so that no digits are lost. Two numbers are equal only if their texts are equal, so {@code 1} and {@code 1.0} differ. Immutable.
  * @param text the number as it was written
  */
 public record JsonNumber(String text) implements JsonValue {
@@ -23,22 +21,30 @@ public record JsonNumber(String text) implements JsonValue {
     }
   }
 
-  /** Returns an integer. */
+  /**
+   * Returns the JSON number for an integer.
+   */
   public static JsonNumber of(long number) {
     return new JsonNumber(Long.toString(number));
   }
 
-  /** Returns the number that is written like this. */
+  /**
+   * Returns the JSON number with the given text.
+   */
   public static JsonNumber of(String text) {
     return new JsonNumber(text);
   }
 
-  /** Returns whether JSON has a number that is written like this, of at most that length. */
+  /**
+   * Returns whether the text is a valid JSON number of at most {@link #MAX_LENGTH} characters.
+   */
   public static boolean isNumber(String text) {
     return text.length() <= MAX_LENGTH && !text.isEmpty() && end(text, 0) == text.length();
   }
 
-  /** Returns whether it is written as an integer, without fraction and exponent. */
+  /**
+   * Returns whether the number is written without a fraction or an exponent.
+   */
   public boolean isInteger() {
     return text.indexOf('.') < 0 && text.indexOf('e') < 0 && text.indexOf('E') < 0;
   }
@@ -79,12 +85,14 @@ public record JsonNumber(String text) implements JsonValue {
     }
   }
 
-  /** Returns the end of the number at {@code from}; {@code ~i} if a digit is missing at i. */
+  /**
+   * Returns the index after the number that starts at {@code from}; {@code ~i} if a digit is missing at index {@code i}.
+   */
   static int end(String text, int from) {
     int start = isAt(text, from, "-") ? from + 1 : from;
     int at = digits(text, start);
     if (at > start && text.charAt(start) == '0') {
-      at = start + 1; // Nothing follows a leading zero.
+      at = start + 1; // No digit may follow a leading zero.
     }
     if (at > start && isAt(text, at, ".")) {
       start = at + 1;

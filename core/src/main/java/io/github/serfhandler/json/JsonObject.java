@@ -15,20 +15,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A JSON object. Immutable.
- *
- * <p>What was read stays in the order in which it was written; what this program builds is in the
- * order of the names. The order does not matter for {@link #equals}, {@link #canonical} and {@link
- * #sha256}.
+ * <p>A parsed object keeps the order in which its fields were written. An object built by this program has its fields sorted by name. The order does not affect {@link #equals}, {@link #canonical} or {@link #sha256}.
  */
 public final class JsonObject implements JsonValue {
-  /** {@code {}}. */
+  /**
+   * The empty object.
+   */
   public static final JsonObject EMPTY = new JsonObject(new TreeMap<>(), null);
 
   private static final int ORDER_DIGITS = 16;
 
   private final SortedMap<String, JsonValue> members;
 
-  /** The names as somebody wrote them; null if that is their own order. */
+  /**
+   * The field names in their written order; null if that order is sorted.
+   */
   private final @Nullable List<String> names;
 
   private final int depth;
@@ -40,9 +41,8 @@ public final class JsonObject implements JsonValue {
   }
 
   /**
-   * Returns an object with this map, whose names the caller has checked.
-   *
-   * @param names the names as they were written; null if that is their own order
+   * Wraps a map whose field names the caller has already validated.
+   * @param names the field names in their written order; null if that order is sorted
    */
   static JsonObject checked(SortedMap<String, JsonValue> members, @Nullable List<String> names) {
     return members.isEmpty() ? EMPTY : new JsonObject(members, names);
@@ -63,15 +63,16 @@ public final class JsonObject implements JsonValue {
   }
 
   /**
-   * Returns an object that somebody wrote in the order of this map; fails like {@link #of}.
-   *
-   * @param members iterates in that order
+   * Returns an object that preserves the field order of the map. Throws the same exceptions as {@link #of}.
+   * @param members the fields, in the order to preserve
    */
   public static JsonObject ofWritten(Map<String, ? extends JsonValue> members) {
     return checked(of(members).members, unlessSorted(List.copyOf(members.keySet())));
   }
 
-  /** Returns names in another order than their own; otherwise null. */
+  /**
+   * Returns the names, or null if they are already sorted.
+   */
   private static @Nullable List<String> unlessSorted(List<String> names) {
     for (int i = 1; i < names.size(); i++) {
       if (names.get(i - 1).compareTo(names.get(i)) > 0) {
@@ -86,7 +87,9 @@ public final class JsonObject implements JsonValue {
     return new Builder();
   }
 
-  /** Builds an object. If a name is repeated, its last value counts. Not thread-safe. */
+  /**
+   * Builds an object. If a field name is repeated, the last value takes precedence. Not thread-safe.
+   */
   public static final class Builder {
     private final Map<String, JsonValue> members = new TreeMap<>();
 
@@ -109,18 +112,24 @@ public final class JsonObject implements JsonValue {
       return put(name, JsonValue.of(value));
     }
 
-    /** Returns the object; fails like {@link JsonObject#of}. */
+    /**
+     * Returns the object. Throws the same exceptions as {@link JsonObject#of}.
+     */
     public JsonObject build() {
       return of(members);
     }
   }
 
-  /** Returns the members by name, unmodifiable. */
+  /**
+   * Returns the fields sorted by name, as an unmodifiable map.
+   */
   public SortedMap<String, JsonValue> members() {
     return members;
   }
 
-  /** Returns the members in the order in which somebody wrote them, unmodifiable. */
+  /**
+   * Returns the fields in their written order, as an unmodifiable map.
+   */
   public Map<String, JsonValue> written() {
     if (names == null) {
       return members;
@@ -133,8 +142,7 @@ public final class JsonObject implements JsonValue {
   }
 
   /**
-   * Returns what identifies the order of the members: 16 hexadecimal digits; empty if all are in
-   * the order of their names.
+   * Returns a hash of 16 hexadecimal digits that distinguishes different field orders of equal objects; empty if the fields are sorted by name at every level.
    */
   public String order() {
     return isSorted(this)
@@ -162,12 +170,16 @@ public final class JsonObject implements JsonValue {
     return true;
   }
 
-  /** Returns this object as if somebody had written it in the order of the names. */
+  /**
+   * Returns an equal object whose fields are sorted by name at every level.
+   */
   public JsonObject sorted() {
     return isSorted(this) ? this : JsonValue.parse(canonical()).asObject();
   }
 
-  /** Returns {@link #canonical}, but with all members in the written order. */
+  /**
+   * Serializes the object like {@link #canonical}, but keeps all fields in their written order.
+   */
   public byte[] line() {
     Utf8Buffer out = new Utf8Buffer();
     JsonWriter.line(out).write(this);
@@ -179,8 +191,7 @@ public final class JsonObject implements JsonValue {
   }
 
   /**
-   * Returns a copy with one member added or replaced. A new one becomes the last, unless all are in
-   * the order of their names.
+   * Returns a copy with one field added or replaced. A new field is appended, unless the fields are sorted by name, in which case they stay sorted.
    */
   public JsonObject with(String name, JsonValue value) {
     TreeMap<String, JsonValue> copy = new TreeMap<>(members);
@@ -193,7 +204,9 @@ public final class JsonObject implements JsonValue {
     return checked(copy, order);
   }
 
-  /** Returns the object without that member. */
+  /**
+   * Returns a copy without the given field.
+   */
   public JsonObject without(String name) {
     if (!members.containsKey(name)) {
       return this;
@@ -209,7 +222,9 @@ public final class JsonObject implements JsonValue {
     return checked(copy, order);
   }
 
-  /** Returns how deep arrays and objects are nested: 1 if there are none in this one. */
+  /**
+   * Returns the nesting depth of arrays and objects; 1 if this object contains none.
+   */
   public int depth() {
     return depth;
   }

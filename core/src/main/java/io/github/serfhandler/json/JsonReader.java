@@ -11,11 +11,12 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Reads one JSON value of RFC 8259. Repeated member names, a byte order mark and unpaired
- * surrogates are errors, because other readers disagree about them. Used once, by one thread.
+ * Parses one JSON value according to RFC 8259. Duplicate field names, a byte order mark and unpaired surrogates are errors, because parsers disagree about them. An instance is used once, by one thread.
  */
 final class JsonReader {
-  /** Shared, so that a long list of digits needs little memory. */
+  /**
+   * Shared instances for 0 to 9, so that a long array of single digits needs little memory.
+   */
   private static final JsonNumber[] DIGITS = new JsonNumber[10];
 
   static {
@@ -84,7 +85,7 @@ final class JsonReader {
   private JsonObject object() {
     enter();
     TreeMap<String, JsonValue> members = new TreeMap<>();
-    List<String> names = null; // Only if they are not in their own order.
+    List<String> names = null; // Allocated only if the names are not sorted.
     String last = "";
     skipSpace();
     if (!take('}')) {
@@ -175,7 +176,9 @@ final class JsonReader {
     return number;
   }
 
-  /** Names what begins with a number, which ends too early. */
+  /**
+   * Describes, for an error message, a token that starts like a number but continues at {@code end}.
+   */
   private String likeANumber(int end) {
     char next = text.charAt(end);
     boolean isZero = text.charAt(end - 1) == '0' && (end - at == 1 || text.charAt(end - 2) == '-');
@@ -205,7 +208,9 @@ final class JsonReader {
     }
   }
 
-  /** Reads the rest of a text that contains escapes. */
+  /**
+   * Reads the rest of a string that contains escapes.
+   */
   private String escaped(StringBuilder out) {
     while (true) {
       char c = character();
@@ -270,7 +275,9 @@ final class JsonReader {
     return (char) code;
   }
 
-  /** Returns the current character of a text. */
+  /**
+   * Returns the current character inside a string, and fails on a control character or the end of the input.
+   */
   private char character() {
     if (at >= text.length()) {
       throw expected("a quote at the end of the text");
@@ -300,12 +307,16 @@ final class JsonReader {
     return true;
   }
 
-  /** Returns the current character; NUL at the end, which starts nothing in JSON. */
+  /**
+   * Returns the current character, or NUL at the end of the input. No JSON token starts with NUL.
+   */
   private char peek() {
     return at < text.length() ? text.charAt(at) : '\0';
   }
 
-  /** Returns the error where a text or a name may have no quotes. */
+  /**
+   * Returns the error for a position at which the quotes around a string or field name may be missing.
+   */
   private JsonException unquoted(String what) {
     int index = Math.min(at, text.length());
     boolean isWord = JsonMistakes.at(text, index).isEmpty() && Character.isLetter(peek());

@@ -9,9 +9,7 @@ import java.util.Optional;
 
 /**
  * A JSON value. Immutable.
- *
- * <p>Every value can be written, and an equal one can be read back. {@code toString()} returns type
- * and size, never the content, which may be secret; use {@link #compact()} or {@link #indented()}.
+ * <p>Every value can be serialized and parsed back to an equal value. {@code toString()} returns the type and size but never the content, which may be secret; use {@link #compact()} or {@link #indented()} for the content.
  */
 public sealed interface JsonValue
     permits JsonArray, JsonBool, JsonNull, JsonNumber, JsonObject, JsonText {
@@ -23,18 +21,15 @@ public sealed interface JsonValue
   int MAX_MESSAGE_BYTES = 64 * 1024;
 
   /**
-   * Reads UTF-8 bytes. This needs up to 50 bytes of memory for each of them, so limit their number
-   * before.
-   *
-   * @throws JsonException if they are not exactly one JSON value
+   * Parses UTF-8 bytes. Parsing needs up to 50 bytes of memory per input byte, so limit the input size first.
+   * @throws JsonException if the input is not exactly one JSON value
    */
   static JsonValue parse(byte[] utf8) {
     return new JsonReader(utf8).read();
   }
 
   /**
-   * Reads UTF-8 bytes up to a length.
-   *
+   * Parses UTF-8 bytes with a limit on their length.
    * @deprecated Use {@link #parse(byte[])}.
    */
   @Deprecated(since = "0.1", forRemoval = false)
@@ -47,10 +42,8 @@ public sealed interface JsonValue
   }
 
   /**
-   * Reads a message that another member of the cluster sent.
-   *
-   * @throws JsonException if it is longer than {@link #MAX_MESSAGE_BYTES}, like {@link
-   *     #parse(byte[])} otherwise
+   * Parses a message from another member of the cluster.
+   * @throws JsonException if the message is longer than {@link #MAX_MESSAGE_BYTES} or is not exactly one JSON value
    */
   static JsonValue parseMessage(byte[] utf8) {
     if (utf8.length > MAX_MESSAGE_BYTES) {
@@ -61,30 +54,29 @@ public sealed interface JsonValue
   }
 
   /**
-   * Reads a text, like {@link #parse(byte[])}.
-   *
-   * @throws JsonException if it is not exactly one JSON value
+   * Parses a string, like {@link #parse(byte[])}.
+   * @throws JsonException if the input is not exactly one JSON value
    */
   static JsonValue parse(String text) {
     return new JsonReader(text).read();
   }
 
   /**
-   * Reads the text of a file that people write. It may have a byte order mark, comments ({@code //}
-   * and {@code /* *}{@code /}), and a comma after the last member or element.
-   *
-   * @throws JsonException if it is not exactly one JSON value
+   * Parses the text of a hand-written file. It may have a byte order mark, line and block comments as in Java, and a trailing comma after the last field or element.
+   * @throws JsonException if the input is not exactly one JSON value
    */
   static JsonValue parseWritten(String text) {
     try {
       return parse(text);
     } catch (JsonException e) {
-      // Only now, so that strict JSON is read as fast as ever.
+      // Strip comments only after a failure, so that strict JSON is parsed at full speed.
       return parse(JsonComments.blank(text.startsWith("\ufeff") ? text.substring(1) : text));
     }
   }
 
-  /** Reads the bytes of a file, like {@link #parseWritten(String)}. */
+  /**
+   * Parses the bytes of a hand-written file, like {@link #parseWritten(String)}.
+   */
   static JsonValue parseWritten(byte[] bytes) {
     try {
       return parse(bytes);
@@ -98,25 +90,30 @@ public sealed interface JsonValue
   }
 
   /**
-   * Returns a text.
-   *
-   * @throws IllegalArgumentException if it contains half of a surrogate pair
+   * Returns a JSON string.
+   * @throws IllegalArgumentException if the text contains half of a surrogate pair
    */
   static JsonText of(String text) {
     return new JsonText(text);
   }
 
-  /** Returns an integer. */
+  /**
+   * Returns a JSON number for an integer.
+   */
   static JsonNumber of(long number) {
     return JsonNumber.of(number);
   }
 
-  /** Returns true or false. */
+  /**
+   * Returns a JSON boolean.
+   */
   static JsonBool of(boolean value) {
     return value ? JsonBool.TRUE : JsonBool.FALSE;
   }
 
-  /** Returns the type for messages: {@code an object}. */
+  /**
+   * Describes the type for use in messages, for example {@code an object}.
+   */
   String kind();
 
   /** Returns whether this is {@code null}. */
@@ -125,9 +122,8 @@ public sealed interface JsonValue
   }
 
   /**
-   * Returns this as an object.
-   *
-   * @throws JsonException if it has another type, like all methods of this kind
+   * Returns this value as an object.
+   * @throws JsonException if it has another type; the other {@code as...} methods fail in the same way
    */
   default JsonObject asObject() {
     throw JsonException.unlike("an object", this);
@@ -138,12 +134,16 @@ public sealed interface JsonValue
     throw JsonException.unlike("an array", this);
   }
 
-  /** Returns the characters of a text. */
+  /**
+   * Returns the content of a JSON string.
+   */
   default String asText() {
     throw JsonException.unlike("a text", this);
   }
 
-  /** Returns an integer of 64 bits, however it is written ({@code 1.0} is one). */
+  /**
+   * Returns a JSON number as a 64-bit integer, regardless of its notation; {@code 1.0} is accepted.
+   */
   default long asLong() {
     throw JsonException.unlike("a number", this);
   }
@@ -153,17 +153,23 @@ public sealed interface JsonValue
     throw JsonException.unlike("a number", this);
   }
 
-  /** Returns this as true or false. */
+  /**
+   * Returns this value as a boolean.
+   */
   default boolean asBoolean() {
     throw JsonException.unlike("true or false", this);
   }
 
-  /** Returns a member of an object; empty if it is missing. */
+  /**
+   * Returns a field of an object; empty if it is missing.
+   */
   default Optional<JsonValue> member(String name) {
     return asObject().member(name);
   }
 
-  /** Returns a member of an object, which must exist. */
+  /**
+   * Returns a field of an object, and throws {@link JsonException} if it is missing.
+   */
   default JsonValue required(String name) {
     Optional<JsonValue> member = member(name);
     if (member.isEmpty()) {
@@ -184,7 +190,9 @@ public sealed interface JsonValue
     JsonWriter.compact(out).write(this);
   }
 
-  /** Returns the value on many lines with 4 spaces, without a newline at the end. */
+  /**
+   * Returns the value on multiple lines, indented by 4 spaces per level, without a trailing newline.
+   */
   default String indented() {
     Utf8Buffer out = new Utf8Buffer();
     writeIndented(out, Integer.MAX_VALUE);
@@ -192,8 +200,7 @@ public sealed interface JsonValue
   }
 
   /**
-   * Returns {@link #indented()}, or {@link #compact} if that would be longer than this: with many
-   * levels, the blanks can make a text a hundred times longer.
+   * Returns the {@link #indented()} form, or the {@link #compact} form if the indented one would exceed {@code maxBytes}. With deep nesting, indentation can make the output a hundred times longer.
    */
   default Utf8Buffer indented(int maxBytes) {
     Utf8Buffer out = new Utf8Buffer();
@@ -207,11 +214,9 @@ public sealed interface JsonValue
   }
 
   /**
-   * Appends {@link #indented()}.
-   *
-   * @param maxBytes maximum length of {@code out}, since indenting can make a text a hundred times
-   *     longer
-   * @throws JsonException if it would become longer; {@code out} then contains a part
+   * Appends the {@link #indented()} form.
+   * @param maxBytes the maximum length of {@code out}, since indentation can make the output a hundred times longer
+   * @throws JsonException if the limit is exceeded; {@code out} then contains partial output
    */
   default void writeIndented(Utf8Buffer out, int maxBytes) {
     JsonWriter.indented(out, maxBytes).write(this);
@@ -228,8 +233,7 @@ public sealed interface JsonValue
   }
 
   /**
-   * Returns the form that all equal values share, for signatures and comparisons: RFC 8785 (JCS),
-   * except that numbers stay as they are written.
+   * Returns the canonical form, which is identical for equal values, for use in signatures and comparisons. It follows RFC 8785 (JCS), except that numbers keep their original text.
    */
   default byte[] canonical() {
     Utf8Buffer out = new Utf8Buffer();

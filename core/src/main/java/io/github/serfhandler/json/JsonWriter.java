@@ -101,7 +101,7 @@ final class JsonWriter {
       out.quoted(text);
       return;
     }
-    // RFC 8785, 3.2.2.2: fewer escapes than Utf8Buffer writes for people.
+    // RFC 8785, 3.2.2.2, requires fewer escapes than Utf8Buffer uses for human-readable output.
     out.ascii('"');
     int plain = 0;
     for (int i = 0; i < text.length(); i++) {

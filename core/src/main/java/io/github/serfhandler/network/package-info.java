@@ -1,6 +1,5 @@
 /**
- * The interfaces through which other programs read the cluster: Consul's HTTP API, DNS, metrics and
- * the dashboard.
+ * The network interfaces through which other programs query the cluster: the Consul-compatible HTTP API, DNS, metrics and the dashboard.
  */
 @NullMarked
 package io.github.serfhandler.network;

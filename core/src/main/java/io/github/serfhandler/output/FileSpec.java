@@ -5,14 +5,15 @@ import io.github.serfhandler.render.Renderer;
 import java.nio.file.Path;
 
 /**
- * A file that a handler keeps.
- *
- * @param file the same with its present name
+ * A file that a handler keeps up to date.
+ * @param file the equivalent object of the current API
  * @deprecated Use {@link io.github.serfhandler.files.FileSpec}.
  */
 @Deprecated(since = "0.1", forRemoval = false)
 public record FileSpec(io.github.serfhandler.files.FileSpec file) {
-  /** Begins the spec of a file. */
+  /**
+   * Returns a builder for a file.
+   */
   public static Builder of(Path path, Renderer renderer) {
     return new Builder(io.github.serfhandler.files.FileSpec.of(path, renderer));
   }
@@ -25,7 +26,9 @@ public record FileSpec(io.github.serfhandler.files.FileSpec file) {
       this.file = file;
     }
 
-    /** Keeps one block of the file. */
+    /**
+     * Manages only one block of the file.
+     */
     public Builder block() {
       file = file.block();
       return this;
@@ -37,13 +40,17 @@ public record FileSpec(io.github.serfhandler.files.FileSpec file) {
       return this;
     }
 
-    /** Runs after a change. */
+    /**
+     * Sets the command that runs after the file has changed.
+     */
     public Builder reload(Program program) {
       file = file.reload(today(program));
       return this;
     }
 
-    /** Updates the running program where that is enough. */
+    /**
+     * Updates the running program directly when that avoids a reload.
+     */
     public Builder live(Live live) {
       file = file.live(live);
       return this;

@@ -10,25 +10,24 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The problems of a part that have lasted for a while. Thread-safe.
- *
- * <p>Many end by themselves within a second or two: a reload succeeds at the second attempt, the
- * Serf agent is being restarted, a new version is on its way. Nobody should be woken by them.
+ * Debounces the problems of a component by reporting only those that have persisted for a grace period. Thread-safe.
+ * <p>Many problems resolve themselves within a second or two: a reload succeeds on the second attempt, the Serf agent is restarting, or a new version is still propagating. These should not trigger an alert.
  */
 public final class LastingProblems implements Supplier<List<Problem>> {
   private final Supplier<List<Problem>> part;
   private final Duration patience;
   private final LongSupplier nanoTime;
 
-  /** When each problem was seen first, by its identity. */
+  /**
+   * When each problem was first seen, keyed by its identity.
+   */
   @GuardedBy("this")
   private Map<String, Long> seen = Map.of();
 
   /**
-   * Creates the list for a part; it must be asked every second or so.
-   *
-   * @param patience how long a problem must have been there, each time that somebody looked
-   * @param nanoTime as {@link System#nanoTime}
+   * Creates a filter for a component's problems. Call {@link #get} about once a second.
+   * @param patience the grace period, during which a problem must be present on every call
+   * @param nanoTime a clock like {@link System#nanoTime}
    */
   public LastingProblems(Supplier<List<Problem>> part, Duration patience, LongSupplier nanoTime) {
     this.part = part;

@@ -44,45 +44,67 @@ public record Problem(
     long since,
     ProblemCode code) {
 
-  /** How much a problem matters; the worst first. */
+  /**
+   * The severity of a problem, from worst to least.
+   */
   public enum Severity {
-    /** Something does not work. */
+    /**
+     * Something has failed.
+     */
     CRITICAL,
-    /** It works, but not as it should, or not for long. */
+    /**
+     * Something is degraded or will fail soon.
+     */
     WARNING,
-    /** Nothing is wrong for customers; with notes alone, all is well. */
+    /**
+     * Informational, with no effect on users. A node that has only notes is healthy.
+     */
     NOTE;
 
-    /** Returns the word for users. */
+    /**
+     * Returns the lower-case name that users see.
+     */
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** What a problem is about; of equal severity, the first ones are shown first. */
+  /**
+   * The area that a problem affects. Problems of equal severity are listed in this order.
+   */
   public enum Kind {
     /** The local Serf agent. */
     AGENT,
     /** This machine, and serf-handler's settings and ports on it. */
     MACHINE,
-    /** Members of the cluster, and the way to them. */
+    /**
+     * Members of the cluster and the network path to them.
+     */
     NODE,
     /** Services and their checks. */
     SERVICE,
-    /** The way from those who use a service to its instances. */
+    /**
+     * The reachability of a service's instances from its consumers.
+     */
     REACH,
     /** Files, and the programs that read them. */
     FILE,
-    /** The configuration and where it comes from. */
+    /**
+     * The configuration and its sources.
+     */
     CONFIG,
-    /** Commands after a change, scripts and handlers. */
+    /**
+     * Scripts, handlers, and commands that run after a change.
+     */
     HANDLER,
     /** Tags of nodes. */
     TAGS,
     /** Instances that the mass-loss guard keeps. */
     GUARD;
 
-    /** Returns the word for users. */
+    /**
+     * Returns the lower-case name that users see.
+     */
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
@@ -115,7 +137,9 @@ public record Problem(
     return new Problem(severity, kind, text, "", "", "", List.of(), 0);
   }
 
-  /** Creates a problem because of which something does not work. */
+  /**
+   * Creates a problem with the severity {@link Severity#CRITICAL}.
+   */
   public static Problem critical(ProblemCode code, String text) {
     return of(Severity.CRITICAL, code, text);
   }
@@ -125,7 +149,9 @@ public record Problem(
     return of(Severity.CRITICAL, kind, text);
   }
 
-  /** Creates a problem with which it still works. */
+  /**
+   * Creates a problem with the severity {@link Severity#WARNING}.
+   */
   public static Problem warning(ProblemCode code, String text) {
     return of(Severity.WARNING, code, text);
   }
@@ -135,54 +161,74 @@ public record Problem(
     return of(Severity.WARNING, kind, text);
   }
 
-  /** Returns whether all is well in spite of it. */
+  /**
+   * Returns whether this problem is only informational.
+   */
   public boolean isNote() {
     return severity == Severity.NOTE;
   }
 
-  /** Returns the same with this reason. */
+  /**
+   * Returns a copy with the given reason.
+   */
   public Problem because(String why) {
     return new Problem(severity, kind, text, why, remedy, about, nodes, since, code);
   }
 
-  /** Returns the same with this remedy. */
+  /**
+   * Returns a copy with the given remedy.
+   */
   public Problem fix(String what) {
     return new Problem(severity, kind, text, reason, what, about, nodes, since, code);
   }
 
-  /** Returns the same about a service, node, key or file with this name. */
+  /**
+   * Returns a copy that concerns the named service, node, key or file.
+   */
   public Problem naming(String name) {
     return new Problem(severity, kind, text, reason, remedy, name, nodes, since, code);
   }
 
-  /** Returns the same on these nodes. */
+  /**
+   * Returns a copy that affects the given nodes.
+   */
   public Problem on(Collection<String> names) {
     return new Problem(
         severity, kind, text, reason, remedy, about, List.copyOf(names), since, code);
   }
 
-  /** Returns the same, found at this time in milliseconds since 1970. */
+  /**
+   * Returns a copy with the given detection time, in milliseconds since the epoch.
+   */
   public Problem found(long time) {
     return new Problem(severity, kind, text, reason, remedy, about, nodes, time, code);
   }
 
-  /** Returns what stays the same while numbers, reasons and nodes change. */
+  /**
+   * Returns an identifier that stays the same while the problem's numbers, reason and nodes change.
+   */
   public String identity() {
     return kind + " " + (about.isEmpty() ? text : about);
   }
 
-  /** Returns a short name by which nodes tell each other when they found it. */
+  /**
+   * Returns a short hash by which nodes identify this problem when they exchange detection times.
+   */
   String key() {
     return Integer.toHexString((identity() + " " + new TreeSet<>(nodes)).hashCode());
   }
 
-  /** Returns what is equal for problems that say the same of different nodes. */
+  /**
+   * Returns a copy without nodes and time, which is equal for the same problem on different nodes.
+   */
   Problem statement() {
     // The code is left out, because older nodes report the same problem without it.
     return new Problem(severity, kind, text, reason, remedy, about, List.of(), 0);
   }
 
-  /** Returns one problem for this and another one with the same statement. */
+  /**
+   * Merges this problem with one that has the same {@link #statement}, combining the nodes and keeping the earlier detection time.
+   */
   Problem with(Problem other) {
     TreeSet<String> all = new TreeSet<>(nodes);
     all.addAll(other.nodes);
@@ -190,7 +236,9 @@ public record Problem(
     return (code == ProblemCode.OTHER ? other : this).on(all).found(isOther ? other.since : since);
   }
 
-  /** Returns the object that {@link #parse} reads. */
+  /**
+   * Serializes this problem for {@link #parse}.
+   */
   public JsonObject json() {
     return JsonObject.builder()
         .put("severity", severity.word())
@@ -206,11 +254,10 @@ public record Problem(
   }
 
   /**
-   * Reads an object.
-   *
-   * @throws JsonException if it is no problem
-   * @throws IllegalArgumentException if it has an unknown word
-   * @throws DateTimeException if it has no valid time
+   * Parses a problem from JSON.
+   * @throws JsonException if a field is missing or has the wrong type
+   * @throws IllegalArgumentException if the severity or kind is unknown
+   * @throws DateTimeException if the time is invalid
    */
   public static Problem parse(JsonValue json) {
     List<String> nodes = new ArrayList<>();
@@ -228,7 +275,9 @@ public record Problem(
         json.member("code").map(word -> ProblemCode.of(word.asText())).orElse(ProblemCode.OTHER));
   }
 
-  /** Returns one line: where, what, why and what to do. */
+  /**
+   * Returns one line with the nodes, the text, the reason and the remedy.
+   */
   @Override
   public String toString() {
     return (nodes.isEmpty() ? "" : String.join(", ", nodes) + ": ")

@@ -10,11 +10,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Cause and remedy of problems as labels of a metric. Thread-safe.
- *
- * <p>Each new value is a new series for Prometheus, and a reason can hold whatever a program has
- * printed. So times and measured values are left out, and a problem gets five different causes a
- * day, all problems together a thousand. After that, the labels point to {@code status}.
+ * Converts the cause and remedy of problems to metric labels with bounded cardinality. Thread-safe.
+ * <p>Each new label value creates a new Prometheus series, and a reason can contain arbitrary program output. Times and measurements are therefore masked. Each problem may have five different causes per day, and all problems together a thousand. Beyond that, the labels refer the reader to {@code status}.
  */
 final class ProblemLabels {
   private static final int MAX_CAUSES = 5;
@@ -40,9 +37,8 @@ final class ProblemLabels {
   private long begin;
 
   /**
-   * Returns the names and values of the labels.
-   *
-   * @param now in milliseconds since 1970
+   * Returns the labels for a problem as alternating names and values.
+   * @param now the current time in milliseconds since the epoch
    */
   synchronized List<String> of(Problem problem, long now) {
     if (Math.abs(now - begin) >= DAY_MILLIS) {
@@ -68,7 +64,7 @@ final class ProblemLabels {
     if (!problem.remedy().isEmpty()) {
       return labels(steady(reason), steady(problem.remedy()));
     }
-    int end = reason.lastIndexOf("; "); // The message of an error ends with its remedy.
+    int end = reason.lastIndexOf("; "); // An error message ends with its remedy.
     return end < 0
         ? labels(steady(reason), STATUS)
         : labels(steady(reason.substring(0, end)), steady(reason.substring(end + 2)));

@@ -19,21 +19,21 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 
 /**
- * All that is wrong, the worst first. Each part of the program is asked for its problems whenever
- * somebody looks. Thread-safe.
- *
- * <p>Problems that say the same of several nodes become one. A problem keeps the time when it was
- * found while it lasts, also over a restart. Of one that several nodes find, each shows the time of
- * the first.
+ * Collects all current problems, worst first. Each call of {@link #look} polls every registered component. Thread-safe.
+ * <p>Identical problems on several nodes are merged. A problem keeps its detection time for as long as it persists, even across a restart. If several nodes detect the same problem, all of them show the earliest time.
  */
 public final class ProblemList {
-  /** The name of the status file of the resident agent, with the members {@code problems}. */
+  /**
+   * The name of the daemon's status file, which has the JSON field {@code problems}.
+   */
   public static final String STATUS_FILE = "problems.json";
 
   private static final int MAX_PROBLEMS = 200;
   private static final int MAX_METRICS = 50;
 
-  /** What is found within this time after the start was probably there before. */
+  /**
+   * A problem detected within this time after the start probably existed before, so its start time is unknown.
+   */
   private static final long START_MILLIS = 10_000;
 
   private static final Comparator<Problem> WORST_FIRST =
@@ -47,7 +47,9 @@ public final class ProblemList {
   private final Map<String, Supplier<List<Problem>>> own = new ConcurrentSkipListMap<>();
   private final Map<String, Supplier<List<Problem>>> others = new ConcurrentSkipListMap<>();
 
-  /** When problems were found, by their identity. */
+  /**
+   * The detection time of each problem, keyed by its identity.
+   */
   @GuardedBy("this")
   private Map<String, Long> times = new HashMap<>();
 
@@ -58,40 +60,46 @@ public final class ProblemList {
   private final ProblemLabels labels = new ProblemLabels();
   private volatile Runnable onLook = () -> {};
 
-  /** Creates a list that asks nobody yet. */
+  /**
+   * Creates a list with no registered components.
+   */
   public ProblemList(Clock clock) {
     this.clock = clock;
     this.started = clock.millis();
   }
 
   /**
-   * Sets who tells the problems of this node itself, instead of an earlier one with this name.
-   *
-   * @param source called by any thread; must not wait
+   * Registers a source of this node's own problems, replacing any earlier source with the same name.
+   * @param source may be called by any thread; must not block
    */
   public void own(String part, Supplier<List<Problem>> source) {
     own.put(part, source);
   }
 
-  /** The same for problems of the cluster and of other nodes, which name their nodes. */
+  /**
+   * Registers a source of problems of the cluster or of other nodes, replacing any earlier source with the same name. These problems must name their own nodes.
+   */
   public void others(String part, Supplier<List<Problem>> source) {
     others.put(part, source);
   }
 
-  /** Sets who tells the earliest times that other nodes have as {@link #found}. */
+  /**
+   * Sets the supplier of the earliest detection times that other nodes report through {@link #found}.
+   */
   public void foundElsewhere(Supplier<Map<String, Long>> source) {
     elsewhere = source;
   }
 
   /**
-   * Returns when this node itself found the problems of the cluster, in milliseconds since 1970, by
-   * short names; the worst first.
+   * Returns the times at which this node detected the cluster's problems, in milliseconds since the epoch, keyed by a short hash and ordered worst first.
    */
   public Map<String, Long> found() {
     return lastFound;
   }
 
-  /** Uses the times of an earlier list, as {@link #json} wrote it, for what still lasts. */
+  /**
+   * Loads detection times from a list that {@link #json} wrote. They apply to the problems that still exist.
+   */
   public synchronized void restore(JsonValue saved) {
     for (Problem problem : parse(saved)) {
       times.putIfAbsent(problem.identity(), problem.since());
@@ -99,8 +107,7 @@ public final class ProblemList {
   }
 
   /**
-   * Asks all parts.
-   *
+   * Polls all components and returns the current problems.
    * @param self the name of this node; empty if it is not known yet
    */
   public synchronized List<Problem> look(String self) {
@@ -143,22 +150,30 @@ public final class ProblemList {
     found.merge(problem.statement(), problem, Problem::with);
   }
 
-  /** Sets who is told after each look, on its thread. It must not wait. */
+  /**
+   * Sets a listener that runs after each {@link #look}, on the calling thread. It must not block.
+   */
   public void onLook(Runnable listener) {
     onLook = listener;
   }
 
-  /** Returns what the last look has found. */
+  /**
+   * Returns the result of the last {@link #look}.
+   */
   public List<Problem> last() {
     return last;
   }
 
-  /** Returns those of this node itself, which other nodes learn from it alone. */
+  /**
+   * Returns this node's own problems from the last {@link #look}. Other nodes can learn of these only from this node.
+   */
   public List<Problem> lastOwn() {
     return lastOwn;
   }
 
-  /** Returns problems as a status file has them. */
+  /**
+   * Serializes problems in the format of the status file.
+   */
   public static JsonObject.Builder json(List<Problem> problems) {
     return JsonObject.builder()
         .put("problems", JsonArray.of(problems.stream().map(Problem::json).toList()));
@@ -171,7 +186,9 @@ public final class ProblemList {
     return problems;
   }
 
-  /** Adds the problems of the last look, each with its name, and their number. */
+  /**
+   * Adds metrics for the last {@link #look}: the number of problems, and labelled series for each problem.
+   */
   public void collect(MetricSink sink) {
     List<Problem> problems = last;
     sink.gauge(
@@ -190,7 +207,7 @@ public final class ProblemList {
               problem.text(),
               "nodes",
               String.join(", ", problem.nodes()));
-      // Prometheus rejects all metrics if labels are repeated, as with another reason.
+      // Prometheus rejects the whole scrape if a label set is repeated, which happens for problems that differ only in their reason.
       if (seen.size() < MAX_METRICS && seen.add(names)) {
         sink.gauge(
             "serf_handler_problem",

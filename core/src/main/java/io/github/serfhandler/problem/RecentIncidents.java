@@ -15,7 +15,9 @@ import java.util.function.LongSupplier;
 public final class RecentIncidents {
   private static final Duration SHOWN_FOR = Duration.ofMinutes(10);
 
-  /** The number of different summaries; further incidents are shown as one problem. */
+  /**
+   * The maximum number of distinct summaries. Further incidents are shown as one problem.
+   */
   static final int MAX_SUMMARIES = 10;
 
   private static final String MORE = "further faults have occurred";

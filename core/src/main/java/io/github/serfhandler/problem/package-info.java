@@ -1,6 +1,5 @@
 /**
- * What is wrong, as one list for everybody who shows it: {@code status}, {@code doctor}, the
- * dashboard and the metrics. Each part of the program tells its own problems as objects.
+ * Collects problems into one list that {@code status}, {@code doctor}, the dashboard and the metrics all display. Each component reports its own problems as objects.
  */
 @NullMarked
 package io.github.serfhandler.problem;

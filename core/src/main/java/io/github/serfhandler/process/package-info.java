@@ -1,4 +1,6 @@
-/** Names of earlier builds, for programs that were written with them. */
+/**
+ * Deprecated types under their former names, for programs written against earlier builds.
+ */
 @NullMarked
 package io.github.serfhandler.process;
 

@@ -3,8 +3,7 @@ package io.github.serfhandler.render;
 import java.util.regex.Pattern;
 
 /**
- * The default names of rendered files. They are in the configuration directory, beside the
- * directories of the products. Stateless.
+ * The default names of rendered files. These files share the configuration directory with the directories of the products. Stateless.
  */
 public final class DefaultNames {
   private static final Pattern NAMES =
@@ -15,7 +14,9 @@ public final class DefaultNames {
 
   private DefaultNames() {}
 
-  /** Returns whether a product of this name would take the place of a file. */
+  /**
+   * Returns whether the directory of a product with this name would collide with a rendered file.
+   */
   public static boolean contains(String product) {
     return NAMES.matcher(product).matches();
   }

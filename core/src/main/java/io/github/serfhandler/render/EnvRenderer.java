@@ -12,14 +12,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code services.env}: variables for a shell, systemd's {@code EnvironmentFile=} and Docker's
- * {@code --env-file}. Each service has {@code SVC_PRODUCT__SERVICE} with all instances, {@code
- * …__ADDR} and {@code …__PORT} of the first one, and {@code …__COUNT}. The prefix keeps services
- * from setting variables as {@code LD_PRELOAD}. Immutable.
- *
- * <p>Two services can have the same variables ({@code shop/WEB} and {@code shop/web}). A service
- * whose names consist of small letters, digits and single {@code -} between them always keeps its
- * variables; the others are left out, with a comment.
+ * Renders {@code services.env}, which has variables for a shell, systemd's {@code EnvironmentFile=} and Docker's {@code --env-file}. Each service has {@code SVC_PRODUCT__SERVICE} with all instances, {@code …__ADDR} and {@code …__PORT} for the first instance, and {@code …__COUNT}. The prefix prevents a service from setting variables such as {@code LD_PRELOAD}. Immutable.
+ * <p>Two services can map to the same variables, for example {@code shop/WEB} and {@code shop/web}. A service whose names consist only of lower-case letters and digits, separated by single hyphens, always keeps its variables. Other colliding services are omitted, with a comment in the file.
  */
 public final class EnvRenderer implements Renderer {
   private static final List<String> SUFFIXES = List.of("", "__ADDR", "__PORT", "__COUNT");
@@ -63,7 +57,7 @@ public final class EnvRenderer implements Renderer {
   private void write(Snapshot snapshot, Utf8Buffer out, List<String> warnings) {
     List<Scope.Service> services = scope.services(snapshot.view());
     Map<String, List<String>> users = new HashMap<>();
-    // Plain ones have no variable in common: most files need no more than this look.
+    // Plain names never collide, so most files can skip the collision table.
     if (!services.stream().allMatch(service -> isPlain(service.path()))) {
       for (Scope.Service service : services) {
         String variable = variable(service.path());
@@ -88,7 +82,9 @@ public final class EnvRenderer implements Renderer {
     }
   }
 
-  /** Returns the service because of which this one is left out; null if it keeps its variables. */
+  /**
+   * Returns the service whose variables collide with those of the given service; null if the given service keeps its variables.
+   */
   private static @Nullable String conflict(String service, Map<String, List<String>> users) {
     String conflict = null;
     for (String suffix : isPlain(service) ? List.<String>of() : SUFFIXES) {

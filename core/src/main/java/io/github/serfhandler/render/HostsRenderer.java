@@ -20,14 +20,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code fakedhosts.txt}, or a block of a real {@code hosts} file. Each service has a fixed number
- * of slots with one line each, {@code ADDR<TAB>svc-PRODUCT-SERVICE-SLOT}, to which its instances
- * are assigned in turn. Immutable.
- *
- * <p>In a block all names are legal host names: {@code _} becomes {@code -}, and the name with it
- * follows as an alias, as in {@code fakedhosts.txt}. If two services have the same name (case is
- * ignored), the one in lower case gets it, else the first in order; a comment names the other.
- * Nodes never get the name of a service.
+ * Renders {@code fakedhosts.txt} or a block of a real {@code hosts} file. Each service has a fixed number of slots, to which its instances are assigned round robin. Each slot is one line, {@code ADDR<TAB>svc-PRODUCT-SERVICE-SLOT}. Immutable.
+ * <p>In a block, all names are legal host names: {@code _} becomes {@code -}, and the original name from {@code fakedhosts.txt} follows as an alias. If the names of two services collide, ignoring case, the lower-case name wins, or else the first in order; a comment names the omitted service. A node never gets the name of a service.
  */
 public final class HostsRenderer implements Renderer {
   /** Default number of slots. */
@@ -63,7 +57,9 @@ public final class HostsRenderer implements Renderer {
     return new HostsRenderer(slots, true, new Scope(product), false);
   }
 
-  /** Adds the names of the nodes that are alive or held. */
+  /**
+   * Returns a copy that also lists the nodes that are alive or that the mass-loss guard retains.
+   */
   public HostsRenderer withNodes() {
     return new HostsRenderer(slots, block, scope, true);
   }
@@ -98,13 +94,15 @@ public final class HostsRenderer implements Renderer {
       return new Host(service, alias, name, name.toLowerCase(Locale.ROOT));
     }
 
-    /** Returns which of two services with the same name gets it; this one is the first in order. */
+    /**
+     * Returns the winner of a name collision between this service, which comes first in order, and another.
+     */
     Host or(Host other) {
       return other.name.equals(key) && !name.equals(key) ? other : this;
     }
   }
 
-  @SuppressWarnings("ReferenceEquality") // Each service is there once.
+  @SuppressWarnings("ReferenceEquality") // Each service has exactly one Host object.
   private void write(Snapshot snapshot, Utf8Buffer out, List<String> warnings) {
     List<Host> hosts = new ArrayList<>();
     Map<String, Host> owners = new HashMap<>();
@@ -116,7 +114,7 @@ public final class HostsRenderer implements Renderer {
     String lastSlot = "-" + (slots - 1);
     for (Host host : hosts) {
       String name = host.name;
-      // Other characters are not legal in the names of products and services.
+      // Product and service names cannot contain any other character that is illegal in a host name.
       boolean simple = name.indexOf('.') < 0 && name.length() + lastSlot.length() <= MAX_LABEL;
       boolean legal = !block || simple || HostName.isLegal(name + lastSlot);
       Host owner = owners.getOrDefault(host.key, host);
@@ -151,7 +149,7 @@ public final class HostsRenderer implements Renderer {
       if (addr != null
           && Addresses.isUsable(addr)
           && (node.status() == MemberStatus.ALIVE || held.contains(node.name()))) {
-        // Members choose the names of nodes, which can contain anything.
+        // Members choose their own node names, which can contain anything.
         String what = "node " + SafeText.quote(node.name());
         String name = node.name().replace('_', '-');
         String key = name.toLowerCase(Locale.ROOT);
@@ -168,9 +166,8 @@ public final class HostsRenderer implements Renderer {
   }
 
   /**
-   * Writes a comment instead of a name.
-   *
-   * @param owner who has the same name; null if it would be illegal
+   * Writes a comment and a warning for an omitted name.
+   * @param owner the service or node that already has the name; null if the name would be illegal
    */
   private static void leaveOut(
       String what, @Nullable String owner, Utf8Buffer out, List<String> warnings) {
@@ -180,11 +177,15 @@ public final class HostsRenderer implements Renderer {
     out.ascii("# ").text(what).ascii(" is left out: ").text(reason).ascii('\n');
   }
 
-  /** A class of its own, since {@code event} starts faster without regular expressions. */
+  /**
+   * Validates host names. This is a separate class so that the pattern is compiled lazily, because {@code event} starts faster without regular expressions.
+   */
   private static final class HostName {
     private static final String LABEL = "[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?";
 
-    /** Host names of RFC 1123, except addresses and the name of this host. */
+    /**
+     * Matches host names according to RFC 1123, except those whose last label is numeric or {@code localhost}.
+     */
     private static final Pattern PATTERN =
         Pattern.compile(
             "(?:" + LABEL + "\\.)*(?!localhost$|[0-9]+$)" + LABEL, Pattern.CASE_INSENSITIVE);

@@ -9,9 +9,7 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * {@code services.json}, as Python's {@code json.dumps(indent=4, sort_keys=True)} writes it, in
- * UTF-8 without escapes and with a newline at the end. An instance has {@code labels} and {@code
- * meta} only if its application has registered tags and metadata. Immutable.
+ * Renders {@code services.json} in the format of Python's {@code json.dumps(indent=4, sort_keys=True)}, but in unescaped UTF-8 and with a trailing newline. An instance has {@code labels} and {@code meta} only if its application has registered tags and metadata. Immutable.
  */
 public final class JsonRenderer implements Renderer {
   private static final String NEXT_FIELD = ",\n                ";

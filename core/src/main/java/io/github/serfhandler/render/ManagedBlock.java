@@ -9,10 +9,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Puts rendered lines as a block into a file that belongs to others, as {@code /etc/hosts}. The
- * block is between two marker lines, {@code # BEGIN serf-handler} and {@code # END serf-handler},
- * each followed by the name of the block if it has one. All bytes outside stay as they are, in
- * whatever encoding. Stateless.
+ * Maintains a block of rendered lines in a file that serf-handler does not own, such as {@code /etc/hosts}. The block lies between the marker lines {@code # BEGIN serf-handler} and {@code # END serf-handler}, each followed by the block's name if it has one. All bytes outside the block are preserved, whatever their encoding. Stateless.
  */
 public final class ManagedBlock {
   private static final String NOTE =
@@ -21,13 +18,11 @@ public final class ManagedBlock {
   private ManagedBlock() {}
 
   /**
-   * Returns the file with the block in it: between its markers, or at the end if the file has none.
-   *
-   * @param existing the file's bytes; empty for a missing file
-   * @param block its lines, none of them a marker
+   * Returns the file's content with the block between its markers, or appended if the file has no markers.
+   * @param existing the file's current content; empty for a missing file
+   * @param block the lines of the block, none of which may be a marker
    * @param name the name of the block; may be empty
-   * @throws RenderException if the markers in the file are broken; the message is one line and does
-   *     not name the file
+   * @throws RenderException if the markers in the file are malformed; the message is one line and does not name the file
    */
   public static byte[] merge(byte[] existing, ByteBuffer block, String name) {
     // Latin-1 has a character for each byte.
@@ -58,8 +53,7 @@ public final class ManagedBlock {
   }
 
   /**
-   * Returns whether the block without a name has lines, and none of these, so that nobody has just
-   * edited them.
+   * Returns whether the unnamed block appears to belong to another process: it is not empty and shares no line with {@code lines}, which rules out a simple edit.
    */
   public static boolean isOfAnother(byte[] existing, ByteBuffer lines) {
     String text = new String(existing, ISO_8859_1);
@@ -78,7 +72,7 @@ public final class ManagedBlock {
   }
 
   /**
-   * Returns where each such line begins and where the next one does. An editor may have added a CR.
+   * Returns, for each occurrence of a line, its start offset and that of the following line. A trailing CR, which an editor may have added, is allowed.
    */
   private static int[] findLine(String text, String line) {
     IntStream.Builder found = IntStream.builder();

@@ -1,8 +1,7 @@
 package io.github.serfhandler.render;
 
 /**
- * A file cannot be rendered yet: the published configuration that it shows has not arrived on this
- * node. It may also have a wrong name.
+ * Thrown when a file cannot be rendered yet because a configuration key that it depends on has not arrived on this node. The key's name may also be wrong.
  */
 public final class MissingInputException extends RenderException {
   private static final long serialVersionUID = 1L;

@@ -13,34 +13,35 @@ import java.util.SortedMap;
 import java.util.regex.Pattern;
 
 /**
- * {@code nginx_upstreams.conf}: an {@code upstream} for each service, for nginx's {@code http}
- * block. Its name is {@link ServiceName#caseless}, because nginx ignores case. An instance that is
- * out of service, or has the weight 0, which nginx rejects, is {@code down}. Confined to one
- * thread.
- *
- * <p>An upstream stays after its last instance has left, with a server that is down: nginx rejects
- * a {@code proxy_pass} to a missing upstream. Deleting the file removes such upstreams.
+ * Renders {@code nginx_upstreams.conf}, which has an {@code upstream} for each service and is meant for nginx's {@code http} block. Upstreams are named by {@link ServiceName#caseless}, because nginx ignores case. An instance is marked {@code down} if it is out of rotation or has weight 0, which nginx rejects. Confined to one thread.
+ * <p>An upstream is kept after its last instance has left, with a placeholder server that is down, because nginx rejects a {@code proxy_pass} to a missing upstream. Deleting the file removes such upstreams.
  */
 public final class NginxRenderer implements Renderer {
-  /** Characters that {@code include} takes for a pattern or that end its argument. */
+  /**
+   * Characters that {@code include} treats as a glob pattern or that end its argument.
+   */
   private static final Pattern ILLEGAL = Pattern.compile("[\\p{Cntrl}\"\\\\*?\\[]");
 
-  /** The memory of a shared upstream without servers, in KiB; nginx 1.31 needs less than 33. */
+  /**
+   * The size of an upstream's shared memory zone without servers, in KiB; nginx 1.31 needs less than 33.
+   */
   private static final int ZONE_KIB = 64;
 
-  /** The memory of a server in it, in KiB; nginx 1.31 needs less than one. */
+  /**
+   * The additional zone size per server, in KiB; nginx 1.31 needs less than one.
+   */
   private static final int SERVER_KIB = 2;
 
   /**
-   * How nginx uses the servers of each upstream. Immutable.
-   *
-   * @param method the directive that chooses a server: {@code least_conn}; empty for in turns
-   * @param keepalive how many idle connections each worker process keeps open; 0 for nginx's
-   *     default
-   * @param zone whether the worker processes share what they know of the servers
+   * The load-balancing options of each upstream. Immutable.
+   * @param method the load-balancing directive, for example {@code least_conn}; empty for round robin
+   * @param keepalive how many idle connections each worker process keeps open; 0 for nginx's default
+   * @param zone whether the worker processes share the servers' state in a memory zone
    */
   public record Options(String method, int keepalive, boolean zone) {
-    /** As nginx does it by itself. */
+    /**
+     * The defaults of nginx.
+     */
     public static final Options DEFAULT = new Options("", 0, false);
   }
 
@@ -67,12 +68,16 @@ public final class NginxRenderer implements Renderer {
     this.written = written;
   }
 
-  /** Adds services that have an upstream even before their first instance. */
+  /**
+   * Returns a copy in which the given services have an upstream even before their first instance exists.
+   */
   public NginxRenderer with(Set<ServiceName> services) {
     return new NginxRenderer(scope, options, Set.copyOf(services), written);
   }
 
-  /** Uses the servers in another way. */
+  /**
+   * Returns a copy with different load-balancing options.
+   */
   public NginxRenderer with(Options other) {
     return new NginxRenderer(scope, other, declared, written);
   }
@@ -104,7 +109,9 @@ public final class NginxRenderer implements Renderer {
     return true;
   }
 
-  /** Returns whether the settings name the service; if they name none, all count. */
+  /**
+   * Returns whether the settings name the service. If they name no services, every service that the file may contain counts as used.
+   */
   @Override
   public boolean uses(ServiceName service) {
     return declared.isEmpty() ? scope.has(service.product()) : declared.contains(service);
@@ -166,7 +173,8 @@ public final class NginxRenderer implements Renderer {
               out.ascii(" weight=").number(weight).ascii(";\n");
             }
           }
-          if (options.keepalive() > 0) { // nginx wants it behind the method.
+          // nginx requires keepalive to come after the load-balancing method.
+          if (options.keepalive() > 0) {
             out.ascii("    keepalive ").number(options.keepalive()).ascii(";\n");
           }
           out.ascii("}\n");

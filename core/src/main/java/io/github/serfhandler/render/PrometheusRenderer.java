@@ -19,15 +19,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * {@code prometheus.json}: a target group for each instance, for Prometheus' {@code
- * file_sd_configs}. Its labels are {@code product}, {@code service}, {@code node}, {@code
- * __meta_serf_status} ({@code alive}, {@code down} or {@code failed}), {@code __meta_serf_tag_NAME}
- * for the tags of the node that do not describe services, and what the application has registered,
- * in the form of {@code consul_sd_configs}: {@code __meta_serf_service_tags} ({@code ,a,b,}) and
- * {@code __meta_serf_service_metadata_NAME}. Immutable.
- *
- * <p>Instances of failed nodes stay until Serf forgets the node, so that an alert for {@code up ==
- * 0} can fire, or until an alive instance has their address and port.
+ * Renders {@code prometheus.json}, which has a target group for each instance, for Prometheus' {@code file_sd_configs}. Immutable.
+ * <p>The labels are {@code product}, {@code service}, {@code node}, {@code __meta_serf_status} ({@code alive}, {@code down} or {@code failed}), and {@code __meta_serf_tag_NAME} for each node tag that does not describe services. Data that the application has registered follows the format of {@code consul_sd_configs}: {@code __meta_serf_service_tags} ({@code ,a,b,}) and {@code __meta_serf_service_metadata_NAME}.
+ * <p>Instances on failed nodes are kept, so that an alert on {@code up == 0} can fire. They are removed when Serf reaps the node, or when a live instance has the same address and port.
  */
 public final class PrometheusRenderer implements Renderer {
   private static final String NEXT_LABEL = ",\n            ";
@@ -94,7 +88,7 @@ public final class PrometheusRenderer implements Renderer {
       for (Instance instance : service.instances()) {
         boolean isFailed = failedNodes.contains(instance.node());
         if (instance.port() == 0 || (isFailed && used.contains(endpoint(instance)))) {
-          continue; // It cannot be scraped, or an alive instance has replaced it.
+          continue; // The instance has no port to scrape, or a live instance has replaced it.
         }
         out.ascii(before).ascii("\n    {\n        \"targets\": [\"");
         out.endpoint(instance.addr(), instance.port()).ascii(fixed).quoted(instance.node());
@@ -137,8 +131,7 @@ public final class PrometheusRenderer implements Renderer {
   }
 
   /**
-   * A tag as a label. Of several tags with the same label, the one that is spelt like it comes
-   * first, then the first by name.
+   * A label derived from a tag. If several tags map to the same label, the tag that is spelt like the label sorts first, and the others sort by name.
    */
   private record Label(String name, String tag, String value) implements Comparable<Label> {
     @Override
@@ -151,7 +144,9 @@ public final class PrometheusRenderer implements Renderer {
     }
   }
 
-  /** Returns the start of the label for a tag; empty if the tag describes a service. */
+  /**
+   * Returns the JSON text of a node tag's label up to the end of its name; empty if the tag describes a service.
+   */
   private static String label(String tag) {
     return SERVICE_TAG.matcher(tag).matches() ? "" : label(NODE_TAG, tag);
   }

@@ -1,6 +1,8 @@
 package io.github.serfhandler.render;
 
-/** A file cannot be rendered. The message is one line with the place and the remedy. */
+/**
+ * Thrown when a file cannot be rendered. The message is one line with the location and the remedy.
+ */
 public class RenderException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

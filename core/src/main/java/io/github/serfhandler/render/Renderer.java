@@ -8,12 +8,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * One way to write what a node sees into a file. Equal snapshots give equal bytes, on every node;
- * the held instances of a view are rendered like the others. Those of this package are immutable;
- * any is confined to the thread of the file that it renders.
+ * Renders a snapshot in one file format. Equal snapshots produce equal bytes on every node. Instances that the mass-loss guard retains are rendered like all others.
+ * <p>An implementation may keep state, so it is confined to the thread of the file that it renders. Most renderers in this package are immutable.
  */
 public interface Renderer {
-  /** A part of the comment in files of the formats that have comments. */
+  /**
+   * The text by which a generated file is recognized, in formats that support comments. It omits the first letter, whose case varies.
+   */
   String MARK = "ritten by serf-handler";
 
   /** The first line of files whose comments begin with {@code #}. */
@@ -23,83 +24,80 @@ public interface Renderer {
   String fileName();
 
   /**
-   * Returns this renderer for the file at that path. Some formats keep parts of the present file.
+   * Returns a renderer for the file at the given path. Some formats preserve parts of the existing file.
    */
   default Renderer at(Path file) {
     return this;
   }
 
   /**
-   * Reads further input, for example a template, so that errors in it are reported at the start.
-   * Optional.
-   *
+   * Loads additional input, such as a template, so that errors in it are reported at startup. Optional.
    * @throws RenderException if the input is invalid
    */
   default void prepare() {}
 
   /**
-   * Appends the file's bytes, UTF-8, to {@code out}.
-   *
-   * @throws RenderException if that is impossible; the content of {@code out} is then incomplete
+   * Appends the file's content to {@code out} in UTF-8.
+   * @throws RenderException if rendering fails; the content of {@code out} is then incomplete
    */
   void render(Snapshot snapshot, Utf8Buffer out);
 
   /**
-   * Receives what {@link #memory} returned in an earlier process, before the first rendering; empty
-   * for nothing.
+   * Restores the state that {@link #memory} returned in an earlier process. Called before the first rendering, with an empty string if there is no saved state.
    */
   default void restore(String memory) {}
 
-  /** Returns what the next process must know in addition to the file, in a few bytes a service. */
+  /**
+   * Returns the state to persist for the next process in addition to the file. It should take only a few bytes per service.
+   */
   default String memory() {
     return "";
   }
 
-  /** Returns why the file must not exist any more, a short sentence; empty if it must exist. */
+  /**
+   * Returns a short sentence that says why the file must be removed; empty if the file must exist.
+   */
   default Optional<String> obsolete(Snapshot snapshot) {
     return Optional.empty();
   }
 
-  /** Returns what the file leaves out of the snapshot and why, one line each. */
+  /**
+   * Returns one line for each item of the snapshot that the file omits, with the reason.
+   */
   default List<String> warnings(Snapshot snapshot) {
     return List.of();
   }
 
   /**
-   * Returns what is suspicious about the further input that was read last, for example a template
-   * for another tool; one line each. Thread-safe.
+   * Returns one line for each suspicious finding in the additional input that was last read, for example a template written for another tool. Thread-safe.
    */
   default List<String> inputWarnings() {
     return List.of();
   }
 
   /**
-   * Returns whether further input, for example a template, has changed since it was read.
-   * Thread-safe.
+   * Returns whether additional input, such as a template, has changed since it was read. Thread-safe.
    */
   default boolean isStale() {
     return false;
   }
 
   /**
-   * Returns the published configuration that the last rendering read, as {@code PRODUCT/KEY}, and
-   * {@code PRODUCT/*} for all keys of a product. Any thread may ask.
+   * Returns the configuration keys that the last rendering read, as {@code PRODUCT/KEY}, or {@code PRODUCT/*} for all keys of a product. Thread-safe.
    */
   default Set<String> configuration() {
     return Set.of();
   }
 
   /**
-   * Returns the products and services that the last rendering asked for by name, {@code shop} or
-   * {@code shop/web}. Any thread may ask.
+   * Returns the products and services that the last rendering requested by name, such as {@code shop} or {@code shop/web}. Thread-safe.
    */
   default Set<String> requested() {
     return Set.of();
   }
 
   /**
-   * Returns whether the program that reads the file is known to connect to a service. Any thread
-   * may ask.
+   * Returns whether the program that reads the file is known to be a consumer of a service. Thread-safe.
    */
   default boolean uses(ServiceName service) {
     return requested().contains(service.toString());
@@ -111,19 +109,22 @@ public interface Renderer {
   }
 
   /**
-   * Returns whether the last rendering may contain secrets. A new file is then for its owner alone,
-   * unless it has a mode, and the output of its check and reload is not logged.
+   * Returns whether the last rendering may contain secrets. If so, a new file is accessible only to its owner unless a mode is configured, and the output of its check and reload commands is not logged.
    */
   default boolean isSecret() {
     return false;
   }
 
-  /** Returns whether each file contains the {@link #MARK}. */
+  /**
+   * Returns whether the output always contains the {@link #MARK}.
+   */
   default boolean isMarked() {
     return false;
   }
 
-  /** Returns whether it uses the distances of nodes, which are expensive to collect. */
+  /**
+   * Returns whether this renderer uses the distances to other nodes, which are expensive to collect.
+   */
   default boolean wantsDistances() {
     return false;
   }

@@ -9,9 +9,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The products of a file: all that the node sees, or a single one. Immutable.
- *
- * @param product null for all
+ * The products that a file covers: all that the node sees, or a single one. Immutable.
+ * @param product the single product; null for all
  */
 record Scope(@Nullable String product) {
   static final Scope ALL = new Scope(null);
@@ -24,7 +23,9 @@ record Scope(@Nullable String product) {
     }
   }
 
-  /** Returns the default name of the file, with the name of a single product in it. */
+  /**
+   * Returns the default name of the file, which includes the product's name if there is a single product.
+   */
   String fileName(String stem, String extension) {
     return product == null ? stem + extension : stem + "_" + product + extension;
   }

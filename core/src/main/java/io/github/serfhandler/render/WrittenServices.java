@@ -18,15 +18,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The services that have a section in a load balancer's file. They keep it after their last
- * instance has left, because a load balancer rejects all of its configuration if a user's own file
- * refers to a missing section. Confined to one thread, except {@link #warnings}.
- *
- * <p>New names may appear without end, for example one for each branch that is tried out. So at
- * most {@link #MAX_EMPTY} sections without instances stay. Of more, those go first that nobody
- * misses: which had instances for the shortest time, compared to the time since then. The service
- * {@code web} that ran for months and is gone for an hour stays; a branch that ran for an hour and
- * is gone for a day goes.
+ * Tracks the services that have a section in a load balancer's file. A service keeps its section after its last instance has left, because a load balancer rejects its whole configuration if the user's own file refers to a missing section. Confined to one thread, except for {@link #warnings}.
+ * <p>The number of service names is unbounded, for example with one service per tested branch. At most {@link #MAX_EMPTY} sections without instances are therefore kept. Beyond that, the sections with the lowest ratio of time with instances to time since then are evicted first. For example, a service {@code web} that ran for months and has been gone for an hour is kept, while a branch that ran for an hour and has been gone for a day is evicted.
  */
 public final class WrittenServices {
   /** The maximum number of sections of services without instances. */
@@ -35,7 +28,9 @@ public final class WrittenServices {
   private static final int MANY = MAX_EMPTY * 8 / 10;
   private static final int MAX_BYTES = 64 << 20;
 
-  /** For a service that is only known from the file: it may have been there for long. */
+  /**
+   * The assumed lifetime of a service that is known only from the file, since it may have run for a long time.
+   */
   private static final long UNKNOWN_SECONDS = Duration.ofDays(1).toSeconds();
 
   private final Path file;
@@ -47,10 +42,9 @@ public final class WrittenServices {
   private volatile int emptySections;
 
   /**
-   * When a service had instances, in seconds since 1970. Immutable.
-   *
-   * @param from the end minus the time with instances
-   * @param to when its last instance left; {@link #NOW} if it has one
+   * The period during which a service had instances, in seconds since the epoch. Immutable.
+   * @param from the end of the period minus the total time with instances
+   * @param to when the last instance left; {@link #NOW} if the service has instances
    */
   private record Presence(long from, long to) {
     static final long NOW = Long.MAX_VALUE;
@@ -63,18 +57,19 @@ public final class WrittenServices {
       return to == NOW ? new Presence(from, now) : this;
     }
 
-    /** Returns how much it would be missed. */
+    /**
+     * Returns the retention priority: the time with instances divided by the time since the last one left.
+     */
     double weight(long now) {
       return (Math.max(0, to - from) + 1.0) / (Math.max(0, now - to) + 1.0);
     }
   }
 
   /**
-   * Creates it for a file.
-   *
+   * Creates a tracker for a file.
    * @param file the generated file
-   * @param start text before the first section; a file without it was written by others
-   * @param keywords the words before a section's name, {@code backend}
+   * @param start text that precedes the first section; a file without it was not written by serf-handler
+   * @param keywords the keywords that precede a section's name, such as {@code backend}
    */
   public WrittenServices(Path file, String start, List<String> keywords) {
     this(file, start, keywords, InstantSource.system());
@@ -88,9 +83,8 @@ public final class WrittenServices {
   }
 
   /**
-   * Adds the services of the file that are missing in {@code services}, without instances.
-   *
-   * @param wanted which of them may be added
+   * Adds the services that have a section in the file but are missing from {@code services}, each with no instances.
+   * @param wanted selects the services that may be added
    * @throws RenderException if the file cannot be read
    */
   public void addTo(
@@ -158,7 +152,9 @@ public final class WrittenServices {
     }
   }
 
-  /** Returns when the services had instances, for {@link #restore} in the next process. */
+  /**
+   * Serializes the periods during which the services had instances, for {@link #restore} in the next process.
+   */
   public String memory() {
     return memory;
   }
@@ -173,7 +169,9 @@ public final class WrittenServices {
     return text.toString();
   }
 
-  /** Continues after an earlier process. What it does not understand is ignored. */
+  /**
+   * Restores the state that {@link #memory} returned in an earlier process. Malformed lines are ignored.
+   */
   public void restore(String saved) {
     memory = saved;
     for (String line : saved.split("\n", -1)) {
@@ -185,12 +183,14 @@ public final class WrittenServices {
           presences.put(new ServiceName(parts[0], parts[1]), new Presence(from, to));
         }
       } catch (IllegalArgumentException e) {
-        // Damaged: it counts as unknown.
+        // A service with a malformed line is treated as unknown.
       }
     }
   }
 
-  /** Warns before sections are removed. Any thread may ask. */
+  /**
+   * Returns a warning when the number of empty sections approaches the eviction limit. Thread-safe.
+   */
   public List<String> warnings() {
     return emptySections < MANY
         ? List.of()

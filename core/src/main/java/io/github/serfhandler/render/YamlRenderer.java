@@ -9,12 +9,12 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * {@code services.yml}, the data of {@code services.json} as YAML, laid out as PyYAML does.
- * Everything that any version of YAML could read as something else than a string is quoted, even
- * IPv4 addresses. Immutable.
+ * Renders {@code services.yml}, which has the data of {@code services.json} as YAML in PyYAML's layout. Every string that some YAML version could parse as another type is quoted, even IPv4 addresses. Immutable.
  */
 public final class YamlRenderer implements Renderer {
-  /** Parsers take longer keys only after a {@code ?}: 1024 characters, with the escapes. */
+  /**
+   * Longer keys are written in the explicit {@code ?} form, because parsers limit implicit keys to 1024 characters, including escapes.
+   */
   private static final int MAX_PLAIN_KEY = 100;
 
   @Override

@@ -18,16 +18,16 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * Why services of other nodes are out of service: their answers to the Serf query {@link #QUERY}.
- * Immutable.
- *
- * @param byNode the reasons by the name of the node, and then by {@code PRODUCT/SERVICE:PORT}
+ * The reasons why services on other nodes are out of service, collected from the responses to the Serf query {@link #QUERY}. Immutable.
+ * @param byNode the reasons by node name, and then by {@code PRODUCT/SERVICE:PORT}
  */
 public record DownReasons(Map<String, Map<String, Reason>> byNode) {
   /** The name of the query, which has no payload. */
   public static final String QUERY = "services_down";
 
-  /** No answers. */
+  /**
+   * The result when no node has responded.
+   */
   public static final DownReasons NONE = new DownReasons(Map.of());
 
   private static final int MAX_REASON = 200;
@@ -39,8 +39,7 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
   }
 
   /**
-   * Returns the reason of an instance: from the answer of its node, which only has those in the
-   * tags, or else from its record. Empty if its node gave none.
+   * Returns why an instance is out of service, or empty if its node gave no reason. The node's response, which covers only the services in its Serf tags, takes precedence over its service record.
    */
   public Optional<Reason> of(String product, String service, Instance instance) {
     Map<String, Reason> reasons = byNode.getOrDefault(instance.node(), Map.of());
@@ -66,15 +65,16 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
     return json.build();
   }
 
-  /** Returns the name of a service in an answer, which does not depend on its address. */
+  /**
+   * Returns the key that identifies a service in a response. The key omits the service's address.
+   */
   public static String key(ServiceRegistration service) {
     return new ServiceRegistration(service.product(), service.service(), service.port()).toString();
   }
 
   /**
-   * Returns the answer of a node. Long reasons are cut, so that it fits.
-   *
-   * @param reasons by {@link #key}
+   * Encodes this node's response. Long reasons are truncated so that the response fits its size limit.
+   * @param reasons the reasons by {@link #key}
    */
   public static byte[] answer(Map<String, Reason> reasons) {
     byte[] answer = new byte[0];
@@ -91,7 +91,9 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
     return answer;
   }
 
-  /** Reads the answers of nodes, by their names. */
+  /**
+   * Parses the responses to the query, which are keyed by node name.
+   */
   public static DownReasons parse(Map<String, Payload> answers) {
     Map<String, Map<String, Reason>> reasons = new HashMap<>();
     answers.forEach((node, answer) -> reasons.put(node, parse(answer)));
@@ -110,7 +112,7 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
                 reasons.put(service, LegacyReasons.readDown(SafeText.shorten(text, MAX_REASON)));
               });
     } catch (JsonException e) {
-      return Map.of(); // Another program answers there.
+      return Map.of(); // The response comes from another program.
     }
     return reasons;
   }

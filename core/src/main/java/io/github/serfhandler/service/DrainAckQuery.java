@@ -17,29 +17,31 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * A Serf query that asks all nodes whether their files and load balancers have taken services of a
- * node out of use, or use them again. Immutable.
- *
- * @param node the name of the node
- * @param services its services as in the tag {@code svc}; empty for all
- * @param inUse what the sender waits for: true if they should be in use
+ * A Serf query that asks all nodes whether their generated files and load balancers have taken a node's services out of rotation, or have put them back. Immutable.
+ * @param node the name of the node that runs the services
+ * @param services the services in the format of the tag {@code svc}; empty for all services of the node
+ * @param inUse the state that the sender waits for: true for in rotation, false for out of rotation
  */
 public record DrainAckQuery(String node, List<String> services, boolean inUse) {
   /** The name of the query. */
   public static final String NAME = "service_use";
 
   /**
-   * The end of the reason why a service stays in use though it is out of service: so do all others.
+   * Suffix of the reason given when an instance stays in rotation because its service fails open.
    */
   public static final String KEPT = "because all its instances are out of service";
 
-  /** The answer of a node that has nothing to do. */
+  /**
+   * The response of a node that has nothing left to apply.
+   */
   public static final String DONE = "ok";
 
   /** The maximum length of a response from the daemon, in characters. */
   public static final int MAX_RESPONSE = 300;
 
-  /** Before the reason in other answers, to tell them from those of other programs. */
+  /**
+   * Prefix of every response other than {@link #DONE}. It distinguishes them from the responses of other programs.
+   */
   private static final String NOT_YET = "not yet: ";
 
   public DrainAckQuery {
@@ -71,17 +73,15 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
   }
 
   /**
-   * Returns the answer of a node.
-   *
-   * @param snapshot what it knows about the cluster
-   * @param pending returns why a file or a program of it may be older than the snapshot; empty if
-   *     all are up to date
+   * Returns this node's response: {@link #DONE}, or the reason why the requested state has not been reached.
+   * @param snapshot this node's view of the cluster
+   * @param pending supplies the reason why a local file or program may lag behind the snapshot; an empty string if all are up to date
    */
   public String answer(Snapshot snapshot, Supplier<String> pending) {
     List<String> wanted = new ArrayList<>(services);
     wanted.removeIf(one -> !snapshot.subscription().sees(product(one), name(one)));
     if (wanted.isEmpty() && !services.isEmpty()) {
-      return DONE; // This node has nothing to do with them.
+      return DONE; // This node subscribes to none of the services.
     }
     Node found = snapshot.node(node).orElse(null);
     if (found == null) {
@@ -109,7 +109,9 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
     return reason.isEmpty() ? DONE : NOT_YET + reason;
   }
 
-  /** Returns whether it asks about a service, as in {@code shop/web}. */
+  /**
+   * Returns whether this query covers a service, which is given in the form {@code shop/web}.
+   */
   public boolean isAbout(String service) {
     return services.isEmpty()
         || services.stream().anyMatch(one -> service.equals(product(one) + "/" + name(one)));
@@ -143,7 +145,9 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
             .formatted(node.name(), node.status().word());
   }
 
-  /** Returns what the node of an answer still has to do; empty for all other answers. */
+  /**
+   * Extracts from a response what the responding node is still waiting for. Returns empty for {@link #DONE} and for responses of other programs.
+   */
   public static Optional<String> reason(String answer) {
     return answer.startsWith(NOT_YET)
         ? Optional.of(answer.substring(NOT_YET.length()))

@@ -8,11 +8,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A store whose configuration is published to the fleet: etcd, a directory, or one of your own. It
- * only reads; serf-handler compares, assigns versions, signs and publishes.
- *
- * <p>The smallest source has a name and a listing:
- *
+ * A source of configuration that is published to the cluster: etcd, a directory, or your own implementation. A source only reads; serf-handler compares the values, assigns versions, signs and publishes.
+ * <p>A minimal source implements {@link #name} and {@link #list}:
  * <pre>{@code
  * public SourceListing list(SourceFeed feed) throws SourceException, InterruptedException {
  *   for (Row row : store.all()) {
@@ -23,34 +20,30 @@ import java.util.Optional;
  * }</pre>
  */
 public interface ConfigSource extends AutoCloseable {
-  /** Returns the name for logs: one line without secrets, as {@code etcd http://127.0.0.1:2379}. */
+  /**
+   * Returns the name for logs, which is one line without secrets, such as {@code etcd http://127.0.0.1:2379}.
+   */
   String name();
 
   /**
-   * Returns what selects the keys, such as a prefix, but not how the store is reached. If it is
-   * another text than before a restart, missing keys do not count as deleted at first. Default: the
-   * name.
+   * Returns a string that identifies the selected keys, such as a prefix, and excludes connection details. If it differs from the value before a restart, missing keys are not treated as deleted at first. The default is the name.
    */
   default String identity() {
     return name();
   }
 
   /**
-   * Reports everything that the store has now. Keys that were reported before and are missing now
-   * count as deleted, so a store that cannot be read is an exception and never an empty listing.
-   * Called on a thread of its own, again after each failure with pauses of up to 10 s.
-   *
-   * @throws SourceException if the store cannot be read now
-   * @throws InterruptedException if the thread was interrupted because the program ends
+   * Reports all current keys of the source. Previously reported keys that are missing are treated as deleted, so a source that cannot be read must throw an exception and never return an empty listing. Called on a dedicated thread, and retried after each failure with a backoff of up to 10 s.
+   * @throws SourceException if the source cannot be read at the moment
+   * @throws InterruptedException if the thread is interrupted because the program is shutting down
    */
   default SourceListing list(SourceFeed feed) throws SourceException, InterruptedException {
     return LegacyFeed.list(this, feed);
   }
 
   /**
-   * Lists the store again and again.
-   *
-   * @deprecated Override {@link #list}, which serf-handler repeats.
+   * Lists the source repeatedly.
+   * @deprecated Override {@link #list}, which serf-handler calls repeatedly.
    */
   @Deprecated(since = "0.1", forRemoval = false)
   default void follow(SourceFeed feed) throws SourceException, InterruptedException {
@@ -58,27 +51,25 @@ public interface ConfigSource extends AutoCloseable {
   }
 
   /**
-   * Reports changes since a listing, the oldest first, and returns when a new listing is needed.
-   * The default is for stores that do not report changes: it returns at once.
-   *
-   * @throws SourceException as {@link #list}
-   * @throws InterruptedException as {@link #list}
+   * Reports the changes since a listing, oldest first, and returns when a new listing is needed. The default returns immediately, which suits sources without change notifications.
+   * @throws SourceException as for {@link #list}
+   * @throws InterruptedException as for {@link #list}
    */
   default void watch(SourceListing from, SourceFeed feed)
       throws SourceException, InterruptedException {}
 
-  /** Returns the pause before the next listing. Default: 5 s. */
+  /**
+   * Returns the delay before the next listing. The default is 5 s.
+   */
   default Duration interval() {
     return Duration.ofSeconds(5);
   }
 
   /**
-   * Reads one key from the store itself. Called before a newer version on the nodes is replaced,
-   * from any thread, also during {@link #list} and {@link #watch}. The default lists everything.
-   *
-   * @return empty if the store does not have the key
-   * @throws SourceException as {@link #list}
-   * @throws InterruptedException as {@link #list}
+   * Reads one key directly from the source. Called before a newer version on the nodes is overwritten. It may be called from any thread, including during {@link #list} and {@link #watch}. The default lists all keys.
+   * @return empty if the source does not have the key
+   * @throws SourceException as for {@link #list}
+   * @throws InterruptedException as for {@link #list}
    */
   default Optional<SourceEntry> read(Key key) throws SourceException, InterruptedException {
     return read(key.product(), key.name());
@@ -101,7 +92,9 @@ public interface ConfigSource extends AutoCloseable {
     return found.stream().findFirst();
   }
 
-  /** Ends pending calls, from any thread. Idempotent. By default their thread is interrupted. */
+  /**
+   * Aborts calls in progress. Idempotent, and may be called from any thread. By default, those calls are only ended by interrupting their thread.
+   */
   @Override
   default void close() {}
 }

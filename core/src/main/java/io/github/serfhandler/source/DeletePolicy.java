@@ -1,11 +1,19 @@
 package io.github.serfhandler.source;
 
-/** What happens on the nodes when a key is deleted in its store. */
+/**
+ * What happens on the nodes when a key is deleted in its source.
+ */
 public enum DeletePolicy {
-  /** The nodes keep it. */
+  /**
+   * The nodes keep the key.
+   */
   OFF,
-  /** It is deleted, unless most keys of the store or of its product are missing at once. */
+  /**
+   * The key is deleted, unless most keys of the source or of its product disappear at once.
+   */
   ON,
-  /** It is always deleted. */
+  /**
+   * The key is always deleted.
+   */
   ALL
 }

@@ -5,16 +5,16 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 
 /**
- * The pattern of a store's keys, with the words {@code PRODUCT} and {@code KEY} for the two names,
- * as {@code /PRODUCT/KEY} or {@code /config/PRODUCT/KEY.json}. Immutable.
- *
+ * The pattern of a source's key names, with the placeholders {@code PRODUCT} and {@code KEY}, such as {@code /PRODUCT/KEY} or {@code /config/PRODUCT/KEY.json}. Immutable.
  * @param productFirst whether the product comes before the key
- * @param head the text before the first name
- * @param between the text between the names
- * @param tail the text after the second name
+ * @param head the text before the first placeholder
+ * @param between the text between the placeholders
+ * @param tail the text after the second placeholder
  */
 public record KeyLayout(boolean productFirst, String head, String between, String tail) {
-  /** {@code /PRODUCT/KEY}. */
+  /**
+   * The default pattern, {@code /PRODUCT/KEY}.
+   */
   public static final KeyLayout DEFAULT = new KeyLayout(true, "/", "/", "");
 
   private static final String PRODUCT = "PRODUCT";
@@ -47,7 +47,7 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
     for (int i = 0; i < between.length(); i++) {
       separates |= !NameRules.isLegal("a" + between.charAt(i) + "a");
     }
-    if (!separates) { // The end of the first name would be unknown.
+    if (!separates) { // Without a separator, the end of the first name would be ambiguous.
       throw new IllegalArgumentException(
           "needs something between PRODUCT and KEY that no name can have, as /");
     }
@@ -59,16 +59,14 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
   }
 
   /**
-   * The two names of a key.
-   *
+   * The product and name of a key.
    * @deprecated Use {@link Key}.
    */
   @Deprecated(since = "0.1", forRemoval = false)
   public record Place(String product, String key) {}
 
   /**
-   * Returns the names of the key that has this name in the store.
-   *
+   * Parses the source's name for a key into product and key name.
    * @deprecated Use {@link #key}.
    */
   @Deprecated(since = "0.1", forRemoval = false)
@@ -78,8 +76,7 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
   }
 
   /**
-   * Returns the name of a key in the store.
-   *
+   * Returns the name that a key has in the source.
    * @deprecated Use {@link #storeKey(Key)}.
    */
   @Deprecated(since = "0.1", forRemoval = false)
@@ -87,7 +84,9 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
     return storeKey(new Key(product, key));
   }
 
-  /** Returns the name of a key in the store. */
+  /**
+   * Returns the name that a key has in the source.
+   */
   public String storeKey(Key key) {
     String first = productFirst ? key.product() : key.name();
     String second = productFirst ? key.name() : key.product();
@@ -95,10 +94,8 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
   }
 
   /**
-   * Returns the key that has this name in the store.
-   *
-   * @throws RejectedException if it does not match this pattern; the reason is one line, without
-   *     the key
+   * Parses the source's name for a key.
+   * @throws RejectedException if the name does not match this pattern; the reason is one line and does not include the key
    */
   public Key key(String storeKey) {
     int at = storeKey.indexOf(between, Math.min(head.length(), storeKey.length()));

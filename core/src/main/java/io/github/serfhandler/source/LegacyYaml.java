@@ -18,28 +18,23 @@ import org.snakeyaml.engine.v2.schema.JsonSchema;
 import org.snakeyaml.engine.v2.schema.Schema;
 
 /**
- * Reads YAML as earlier versions did, to recognise what they published.
- *
- * <ul>
- *   <li>The first one, of commit 67d2ff01, knew only JSON's own words: {@code True} and {@code ~}
- *       were text, as {@code 0755} was.
- *   <li>The second one, of commit 5235e92d, made a number of everything that the core schema of
- *       YAML 1.2 calls one: {@code 0755} became 755, {@code 0x10} 16.
- * </ul>
+ * Parses YAML as older releases did, in order to recognize the values that they published. <ul> <li>The first release, commit 67d2ff01, knew only JSON's literals: {@code True}, {@code ~} and {@code 0755} were strings. <li>The second, commit 5235e92d, converted everything that is a number in the YAML 1.2 core schema: {@code 0755} became 755, and {@code 0x10} became 16. </ul>
  */
 public final class LegacyYaml extends YamlReader {
   private LegacyYaml(String text, Schema schema) {
     super(text, schema);
   }
 
-  /** Returns what the earlier versions read, without those that could not. */
+  /**
+   * Returns the value that each older release would have parsed, omitting releases that rejected the text.
+   */
   public static List<JsonObject> readings(String text) {
     List<JsonObject> readings = new ArrayList<>();
     for (Schema schema : List.of(new CoreSchema(), new JsonSchema())) {
       try {
         readings.add(new LegacyYaml(text, schema).read());
       } catch (RejectedException e) {
-        // That version left it out.
+        // That release did not publish the value.
       }
     }
     return readings;

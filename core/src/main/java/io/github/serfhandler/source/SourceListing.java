@@ -3,13 +3,20 @@ package io.github.serfhandler.source;
 import java.util.List;
 import java.util.Objects;
 
-/** The end of a listing. Immutable. */
-@SuppressWarnings("deprecation") // Its interface is for stores of the first format.
+/**
+ * The result of a listing: the identity and revision of the source, and whether all keys were listed. Immutable.
+ */
+// The interface exists for sources written against the first API version.
+@SuppressWarnings("deprecation")
 public class SourceListing implements EarlierListing {
-  /** A complete listing of a store without identity and revisions. */
+  /**
+   * A complete listing of a source that has no identity and no revisions.
+   */
   public static final SourceListing COMPLETE = new SourceListing("", 0, true);
 
-  /** An incomplete listing of such a store. */
+  /**
+   * An incomplete listing of a source that has no identity and no revisions.
+   */
   public static final SourceListing INCOMPLETE = new SourceListing("", 0, false);
 
   private final String store;
@@ -17,13 +24,10 @@ public class SourceListing implements EarlierListing {
   private final boolean complete;
 
   /**
-   * Creates the end of a listing.
-   *
-   * @param store identifies the store; if it changes, the store was rebuilt, and keys that are
-   *     missing now do not count as deleted. {@code ""} if the store has no identity
-   * @param revision the store's revision at the listing; 0 if it has none
-   * @param complete whether everything was listed; if not, nothing that is missing counts as
-   *     deleted
+   * Creates the result of a listing.
+   * @param store identifies the source's data store, or is {@code ""} if it has no identity. A change means that the store was rebuilt, so missing keys are not treated as deleted
+   * @param revision the revision of the source at the time of the listing; 0 if it has none
+   * @param complete whether all keys were listed; if not, missing keys are not treated as deleted
    */
   public SourceListing(String store, long revision, boolean complete) {
     this.store = store;
@@ -31,12 +35,16 @@ public class SourceListing implements EarlierListing {
     this.complete = complete;
   }
 
-  /** Returns the identity of the store. */
+  /**
+   * Returns the identity of the source's data store.
+   */
   public final String store() {
     return store;
   }
 
-  /** Returns the store's revision at the listing. */
+  /**
+   * Returns the revision of the source at the time of the listing.
+   */
   public final long revision() {
     return revision;
   }

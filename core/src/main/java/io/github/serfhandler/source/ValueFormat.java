@@ -12,23 +12,25 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * How the values of a store are read as configuration, which is a JSON object. Each is in UTF-8 and
- * at most {@link Update#MAX_FILE_BYTES} long. Thread-safe.
+ * How the values of a source are parsed into configuration, which is a JSON object. Each value is in UTF-8 and at most {@link Update#MAX_FILE_BYTES} long. Thread-safe.
  */
 public enum ValueFormat {
-  /** A JSON object, which may have comments and a comma after its last member. */
+  /**
+   * A JSON object, which may have comments and a trailing comma.
+   */
   JSON,
   /**
-   * One YAML document that is a mapping. Words for null, true and false are those of the core
-   * schema of YAML 1.2; numbers are written as in JSON, and all else is text. Keys are text.
-   * Aliases and merge keys ({@code <<}) are expanded. Tags other than {@code !!str} and duplicate
-   * keys are rejected.
+   * One YAML document that is a mapping. Null and Boolean literals follow the YAML 1.2 core schema, numbers follow JSON syntax, and all other scalars are strings. Keys are strings. Aliases and merge keys ({@code <<}) are expanded. Tags other than {@code !!str} and duplicate keys are rejected.
    */
   YAML,
-  /** Any text, which becomes the member {@code value} of an object, as it is. */
+  /**
+   * Any text, which is stored unchanged in the field {@code value} of an object.
+   */
   TEXT;
 
-  /** The formats of files by their endings, also as Windows and some editors write them. */
+  /**
+   * The formats by file extension, including the capitalized forms that Windows and some editors produce.
+   */
   public static final Map<String, ValueFormat> ENDINGS =
       Map.of(
           ".json", JSON,
@@ -41,18 +43,21 @@ public enum ValueFormat {
           ".YAML", YAML,
           ".Yaml", YAML);
 
-  /** The member that holds a text. */
+  /**
+   * The JSON field that holds a text value.
+   */
   private static final String TEXT_MEMBER = "value";
 
-  /** Reads a value. */
+  /**
+   * Parses a value.
+   */
   public JsonObject parse(byte[] bytes) {
     return parse(bytes, note -> {});
   }
 
   /**
-   * Reads a value.
-   *
-   * @param notes gets one line if other programs read something else in it, without any part of it
+   * Parses a value and reports ambiguities.
+   * @param notes receives one line, without any part of the value, if other programs would interpret the value differently
    */
   public JsonObject parse(byte[] bytes, Consumer<String> notes) {
     if (this == JSON) {
@@ -77,7 +82,7 @@ public enum ValueFormat {
     if (text.isBlank()) {
       throw new RejectedException("is empty; write for example \"name: value\"");
     }
-    // A class of its own, so that no library is loaded where there is no YAML.
+    // A separate class, so that the YAML library is loaded only when it is needed.
     YamlReader reader = new YamlReader(text);
     JsonObject value = UnprocessedContent.reject(reader.read());
     reader.notes().ifPresent(notes);

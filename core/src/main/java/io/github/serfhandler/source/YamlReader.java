@@ -34,15 +34,9 @@ import org.snakeyaml.engine.v2.schema.CoreSchema;
 import org.snakeyaml.engine.v2.schema.Schema;
 
 /**
- * Converts one YAML document to a JSON object, as {@link ValueFormat#YAML} describes. Used once.
- *
- * <p>Nothing changes on the way: only a number that is written as JSON writes numbers becomes one.
- * The zip code {@code 01067}, the mode {@code 0755}, the commit {@code 6e12345} and the phone
- * number {@code +4930} stay the text that they are. Where other programs read something else,
- * {@link #notes} names the line.
- *
- * <p>Aliases count with the size of what they stand for, which stops documents of aliases to
- * aliases. Messages never quote the text, as those of the library do.
+ * Converts one YAML document to a JSON object, as {@link ValueFormat#YAML} describes. Each instance is used once.
+ * <p>The conversion is lossless: a scalar becomes a number only if it is written in JSON syntax. The zip code {@code 01067}, the mode {@code 0755}, the commit {@code 6e12345} and the phone number {@code +4930} remain strings. Where other programs would interpret a value differently, {@link #notes} names the line.
+ * <p>Aliases count with their expanded size, which stops "billion laughs" documents. Unlike the library's messages, the messages of this class never quote the input.
  */
 class YamlReader {
   private static final String TOO_DEEP =
@@ -69,21 +63,23 @@ class YamlReader {
     this.schema = schema;
   }
 
-  /** Returns the object of the document. */
+  /**
+   * Parses the document.
+   */
   JsonObject read() {
     if (text.stripLeading().startsWith("{")) {
-      try { // A file that is JSON has the values of JSON, such as 1e6.
+      try { // A file that is valid JSON is parsed by JSON's rules, so 1e6 is a number.
         return JsonValue.parse(text).asObject();
       } catch (JsonException e) {
-        // It is YAML in the same style.
+        // Not JSON, so parse it as YAML in flow style.
       }
     }
     LoadSettings settings =
         LoadSettings.builder()
             .setSchema(schema)
             .setCodePointLimit(Update.MAX_FILE_BYTES)
-            .setMaxAliasesForCollections(Integer.MAX_VALUE) // Their size is limited.
-            .setAllowNonScalarKeys(true) // For a better message.
+            .setMaxAliasesForCollections(Integer.MAX_VALUE) // The expanded size is limited instead.
+            .setAllowNonScalarKeys(true) // They are rejected later, with a better message.
             .build();
     try {
       Optional<Node> root = new Compose(settings).composeString(text);
@@ -149,7 +145,9 @@ class YamlReader {
     throw unknownTag(node);
   }
 
-  /** Whether a key that is a mapping begins with the second brace of {@code {{ name }}}. */
+  /**
+   * Returns whether a key that is a mapping begins at the second brace of {@code {{ name }}}.
+   */
   private static boolean isTemplate(Node key) {
     Mark start = key.getStartMark().orElseThrow();
     int[] text = start.getBuffer();
@@ -157,7 +155,9 @@ class YamlReader {
     return at > 0 && text[at] == '{' && text[at - 1] == '{';
   }
 
-  /** Returns the text of a key as it is written; JSON has no other keys. */
+  /**
+   * Returns a mapping key exactly as it is written, because JSON keys are always strings.
+   */
   String key(ScalarNode key) {
     notes.key(key);
     return key.getValue();
@@ -195,8 +195,7 @@ class YamlReader {
   }
 
   /**
-   * Whether the library has added a line end to a block ({@code |}) at the end of a file that has
-   * none. By the rule {@code b-chomped-last} of YAML 1.2, and in Python, Go and Ruby, it has none.
+   * Returns whether the library has appended a newline to a block scalar ({@code |}) at the end of a file that has no final newline. By the rule {@code b-chomped-last} of YAML 1.2, and in Python, Go and Ruby, the value has none.
    */
   private boolean isBlockWithoutLineEnd(ScalarNode scalar) {
     return (scalar.getScalarStyle() == ScalarStyle.LITERAL
@@ -205,12 +204,14 @@ class YamlReader {
         && !text.endsWith("\n")
         && !text.endsWith("\r")
         && scalar.getEndMark().orElseThrow().getIndex() >= text.codePointCount(0, text.length())
-        // A last line of blanks belongs to the block only if it is indented deeper.
+        // A final line of spaces belongs to the block only if it is indented further.
         && (!text.substring(text.lastIndexOf('\n') + 1).isBlank()
             || LINE_OF_BLANKS.matcher(scalar.getValue()).find());
   }
 
-  /** Returns what other programs read otherwise; see {@link YamlNotes}. */
+  /**
+   * Returns a note on values that other programs would interpret differently; see {@link YamlNotes}.
+   */
   Optional<String> notes() {
     return notes.text();
   }

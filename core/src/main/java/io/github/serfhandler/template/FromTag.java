@@ -11,8 +11,7 @@ import java.io.IOException;
 import java.io.Writer;
 
 /**
- * The tag {@code from "file" import macro}, also in a loop: Pebble's own one adds the macros again
- * in each round, and fails.
+ * A version of the tag {@code from "file" import macro} that also works inside a loop. Pebble's own tag imports the macros again in each iteration and then fails.
  */
 final class FromTag extends FromTokenParser {
   @Override

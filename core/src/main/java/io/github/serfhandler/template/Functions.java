@@ -57,14 +57,18 @@ final class Functions extends AbstractExtension {
   private final Utf8Buffer out = new Utf8Buffer();
   private final RenderTime time;
 
-  /** Creates the functions for one rendering, whose time is checked in each. */
+  /**
+   * Creates the functions for one rendering. Each function checks the rendering's time limit.
+   */
   Functions(PublishedConfig config, Model model, RenderTime time) {
     this.config = config;
     this.model = model;
     this.time = time;
   }
 
-  /** Checks the time in each round of a loop, also of one that does nothing. */
+  /**
+   * Inserts a time limit check into each loop iteration, even if the loop body is empty.
+   */
   @Override
   public List<NodeVisitorFactory> getNodeVisitors() {
     return List.of(
@@ -95,7 +99,9 @@ final class Functions extends AbstractExtension {
     return List.of(new FromTag());
   }
 
-  /** Reads maps at once; Pebble's own resolver looks for methods first, which takes longer. */
+  /**
+   * Resolves map entries directly. Pebble's own resolver looks for methods first, which is slower.
+   */
   @Override
   public List<AttributeResolver> getAttributeResolver() {
     return List.of(
@@ -130,7 +136,9 @@ final class Functions extends AbstractExtension {
         "split", new Added(this::split, "delimiter"));
   }
 
-  /** Pebble's function makes a list of all numbers, which may fill the memory of this process. */
+  /**
+   * The function {@code range} with a size limit. Pebble's version builds a list of all numbers, which could exhaust the heap.
+   */
   private static final class LimitedRange extends RangeFunction {
     private static final int MAX = 1_000_000;
 
@@ -149,7 +157,9 @@ final class Functions extends AbstractExtension {
     }
   }
 
-  /** Returns an argument that is text or the name of a node; a node and an instance have one. */
+  /**
+   * Returns a string argument. If the argument is a node or an instance, the name of the node is returned.
+   */
   private String text(Map<String, Object> given, String name) {
     Object value = given.get(name);
     if (value instanceof ModelFields fields && !fields.node().isEmpty()) {
@@ -161,7 +171,9 @@ final class Functions extends AbstractExtension {
         "the argument \"" + name + (value == null ? "\" is missing" : "\" must be text"));
   }
 
-  /** Returns a product and the name of something in it; {@code "shop/web"} is both. */
+  /**
+   * Returns the product and a second name, given either as two arguments or as one like {@code "shop/web"}.
+   */
   private List<String> names(Map<String, Object> given, String second) {
     String product = text(given, "product");
     int slash = product.indexOf('/');
@@ -214,8 +226,7 @@ final class Functions extends AbstractExtension {
   }
 
   /**
-   * Hides the words of an error that come from published configuration, which may be secret, and
-   * not from the template: Pebble and Java quote the value that they cannot use.
+   * Masks the words of an error message that come from published configuration rather than from the template. Configuration may be secret, and Pebble and Java quote the values that they cannot process.
    */
   String withoutValues(String error, CharSequence template) {
     String values = configRead.toString().toLowerCase(Locale.ROOT);
@@ -229,7 +240,9 @@ final class Functions extends AbstractExtension {
                     : Matcher.quoteReplacement(word.group()));
   }
 
-  /** Of a type that Pebble's {@code default} and {@code is defined} accept. */
+  /**
+   * Thrown for a missing configuration key. Its superclass lets Pebble's {@code default} and {@code is defined} handle it.
+   */
   static final class MissingConfigException extends AttributeNotFoundException {
     private static final long serialVersionUID = 1L;
 
@@ -245,7 +258,9 @@ final class Functions extends AbstractExtension {
     }
   }
 
-  /** Returns a JSON value as templates use it: a map, list, text, number, boolean or null. */
+  /**
+   * Converts a JSON value for use in templates: to a map, list, string, number, boolean or null.
+   */
   private static @Nullable Object plain(JsonValue json) {
     if (json instanceof JsonObject object) {
       Map<String, @Nullable Object> map = new LinkedHashMap<>();
@@ -265,13 +280,17 @@ final class Functions extends AbstractExtension {
     return json instanceof JsonText text ? text.asText() : null;
   }
 
-  /** Pebble's filter splits at a regular expression, which a hostile text can keep busy. */
+  /**
+   * Splits at a literal delimiter. Pebble's own filter uses a regular expression, which hostile input could make very slow.
+   */
   private Object split(Map<String, Object> given) {
     String input = (String) Objects.requireNonNull(given.get(INPUT));
     return List.of(input.split(Pattern.quote(text(given, "delimiter")), -1));
   }
 
-  /** Quotes a word for a shell. No word can hold a NUL. */
+  /**
+   * Quotes a value as one shell word. NUL characters are replaced, because a shell word cannot contain them.
+   */
   private Object shell(Map<String, Object> given) {
     Object input = given.get(INPUT);
     if (input == null
@@ -314,7 +333,9 @@ final class Functions extends AbstractExtension {
     }
   }
 
-  /** A function or a filter. A filter finds its input among the arguments. */
+  /**
+   * Adapts a lambda as a Pebble function or filter. A filter receives its input as one of the arguments.
+   */
   private final class Added implements Function, Filter {
     private final java.util.function.Function<Map<String, Object>, @Nullable Object> body;
     private final List<String> parameters;
@@ -353,7 +374,7 @@ final class Functions extends AbstractExtension {
         PebbleTemplate self,
         EvaluationContext context,
         int line) {
-      given.put(INPUT, input); // The map was made for this call.
+      given.put(INPUT, input); // The map is created for each call, so it can be modified.
       return execute(given, self, context, line);
     }
   }

@@ -27,10 +27,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values that a template sees of a snapshot. Confined to one thread.
- *
- * <p>Node names and tags come from the network. {@link #safe} removes what could add a line to a
- * file; {@link #original} returns the text as it was, for filters that quote it.
+ * The data model that a template sees for a cluster snapshot. Confined to one thread.
+ * <p>Node names and tags come from the network. {@link #safe} replaces characters that could inject a line into a file, and {@link #original} recovers the unmodified text for filters that quote it.
  */
 final class Model {
   private static final List<String> SERVICE_FIELDS = List.of("product", "name", "instances");
@@ -61,18 +59,20 @@ final class Model {
   }
 
   /**
-   * Returns the text of a member with {@code _} for each control character, line break and
-   * invisible character.
+   * Sanitizes text from a cluster member by replacing each control character, line break and invisible character with {@code _}.
    */
   String safe(String text) {
     String safe = SafeText.replace(text, '_');
     if (!safe.equals(text)) {
-      originals.put(safe, text); // By identity: another member may have this very name.
+      // The map uses identity, because another member may have exactly the sanitized name.
+      originals.put(safe, text);
     }
     return safe;
   }
 
-  /** Returns the text that {@link #safe} was given. */
+  /**
+   * Returns the unsanitized form of a result of {@link #safe}. Other strings are returned unchanged.
+   */
   String original(String text) {
     return originals.getOrDefault(text, text);
   }
@@ -108,8 +108,7 @@ final class Model {
 
   /**
    * Returns the instances of a service.
-   *
-   * @param withDown whether to include those that are left out because they are out of service
+   * @param withDown whether to include instances that are out of rotation
    */
   List<ModelFields> instances(String product, String service, boolean withDown) {
     Set<Instance> held = new HashSet<>();
@@ -200,8 +199,7 @@ final class Model {
   }
 
   /**
-   * A node, a service or an instance, and the text that a template prints for it. Computes a value
-   * when the template reads it, since there may be ten thousand instances.
+   * A node, service or instance as a map of fields, with the text that a template prints for it. Fields are computed lazily, because there may be ten thousand instances.
    */
   static final class ModelFields extends AbstractMap<String, @Nullable Object> {
     private final String node;
@@ -229,7 +227,9 @@ final class Model {
       return all.entrySet();
     }
 
-    /** Returns the original name of its node; empty for a service. */
+    /**
+     * Returns the unsanitized name of the node; empty for a service.
+     */
     String node() {
       return node;
     }

@@ -64,10 +64,14 @@ final class ParsedTemplate {
 
   private final TemplateFiles files;
 
-  /** What was read from the files. */
+  /**
+   * The concatenated text of all files that were read.
+   */
   private final StringBuilder source = new StringBuilder();
 
-  /** The same by file, to recognise the syntax of another tool. */
+  /**
+   * The text of each file, used to recognize the syntax of other template engines.
+   */
   private final Map<Path, String> texts = new HashMap<>();
 
   private boolean secret;
@@ -91,11 +95,13 @@ final class ParsedTemplate {
             .maxRenderedSize(MAX_CHARS)
             .tagCache(new NoOpTagCache())
             .build();
-    // Macros see these variables alone.
+    // Macros see only global variables.
     engine.getExtensionRegistry().getGlobalVariables().put("self", model.safe(snapshot.self()));
   }
 
-  /** Loads the template and the files that it includes, all in or below its folder. */
+  /**
+   * Loads the template and its included files, which must all be in or below the template's directory.
+   */
   private final class Loader extends FileLoader {
     private final Path folder;
 
@@ -142,7 +148,9 @@ final class ParsedTemplate {
     }
   }
 
-  /** Returns the products and services that the template asked for. */
+  /**
+   * Renders the template, and returns the products and services that it asked for.
+   */
   Set<String> render(Utf8Buffer out) {
     try {
       engine.getTemplate(name).evaluate(writer(out), new HashMap<>());
@@ -168,7 +176,9 @@ final class ParsedTemplate {
     };
   }
 
-  /** Returns the error as one line: the file, the line in it if Pebble names it, and the cause. */
+  /**
+   * Converts an error to a one-line message with the file, the line number if Pebble reports one, and the cause.
+   */
   private RenderException failure(Throwable problem) {
     Throwable root = problem;
     Path file = path;
@@ -204,7 +214,8 @@ final class ParsedTemplate {
             ? Optional.empty()
             : ForeignFile.rejectedTemplate(texts.getOrDefault(file, ""));
     if (root instanceof AttributeNotFoundException) {
-      text = text.replaceFirst(" of \\[[\\w.$]+] does", " does"); // Not the class in Java.
+      // Remove the name of the Java class.
+      text = text.replaceFirst(" of \\[[\\w.$]+] does", " does");
     }
     if (foreign.isPresent()) {
       text = SafeText.shorten(text, MAX_ERROR / 2) + ". The file " + foreign.get();
@@ -220,7 +231,9 @@ final class ParsedTemplate {
         : new RenderException(message, problem);
   }
 
-  /** Returns an error of the syntax in the signs that people write instead of Pebble's words. */
+  /**
+   * Rewrites a syntax error to show the symbols that users type instead of Pebble's token names.
+   */
   private static String found(String text) {
     Matcher value = VALUE.matcher(text);
     if (value.matches()) {
@@ -236,7 +249,9 @@ final class ParsedTemplate {
     return "found %s where %s is expected".formatted(found, expected);
   }
 
-  /** Returns whether a file that was read is private, or may show published configuration. */
+  /**
+   * Returns whether any file that was read has private permissions or may output published configuration.
+   */
   boolean isSecret() {
     return secret;
   }

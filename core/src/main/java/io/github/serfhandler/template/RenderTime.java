@@ -7,18 +7,16 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the time of one rendering. Confined to its thread, which calls {@link #check} often.
- *
- * <p>Quick templates run at once. One that needs more than {@link #QUICK} takes turns with all
- * other slow ones: together they use one processor, whatever their number, and quick ones do not
- * wait for them. Waiting for a turn or for a processor does not count, since a busy machine is no
- * fault of the template.
+ * Limits the time of one rendering. Confined to the rendering thread, which calls {@link #check} frequently.
+ * <p>Fast templates run without waiting. A template that needs more than {@link #QUICK} is time-sliced with all other slow templates, so that together they use at most one CPU and do not delay the fast ones. Time spent waiting for a slice or for the CPU does not count, because a busy machine is not the template's fault.
  */
 final class RenderTime implements AutoCloseable {
   private static final long QUICK = CpuTimeLimit.QUICK_NANOS;
   private static final long TURN = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** A rendering that waits for a disk during its turn must not hold up the others. */
+  /**
+   * Maximum wait for a time slice, so that a rendering that blocks on disk I/O during its slice does not hold up the others.
+   */
   private static final long MAX_WAIT = TimeUnit.SECONDS.toNanos(1);
 
   private static final Semaphore TURNS = new Semaphore(1, /* fair= */ true);
@@ -31,13 +29,17 @@ final class RenderTime implements AutoCloseable {
   private boolean hasTurn;
   private int calls;
 
-  /** Begins now. */
+  /**
+   * Starts measuring a rendering.
+   */
   RenderTime(Duration limit) {
     this.limit = limit;
     this.processor = new CpuTimeLimit(limit);
   }
 
-  /** For calls that take less time than reading the clock. */
+  /**
+   * Calls {@link #check} on every 64th call, for operations that are cheaper than reading the clock.
+   */
   void checkNowAndThen() {
     if (++calls % 64 == 0) {
       check();
@@ -45,9 +47,8 @@ final class RenderTime implements AutoCloseable {
   }
 
   /**
-   * Waits for a turn, if the rendering is slow.
-   *
-   * @throws RenderException after the limit, or when the thread is interrupted
+   * Enforces the time limit, and waits for a time slice if the rendering is slow.
+   * @throws RenderException if the limit is exceeded or the thread is interrupted
    */
   void check() {
     long now = System.nanoTime();
@@ -75,7 +76,9 @@ final class RenderTime implements AutoCloseable {
     }
   }
 
-  /** Ends the turn. */
+  /**
+   * Releases the time slice.
+   */
   @Override
   public void close() {
     if (hasTurn) {

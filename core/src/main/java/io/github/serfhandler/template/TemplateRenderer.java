@@ -13,9 +13,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renders a template that an operator wrote, in the language of Pebble, which is much like Jinja.
- * {@code docs/reference/templates.md} lists the functions, fields and filters. Confined to one
- * thread, except {@link #isStale}, {@link #requested} and {@link #wantsDistances}.
+ * Renders an operator's template written in Pebble, a language similar to Jinja. {@code docs/reference/templates.md} lists the functions, fields and filters. Confined to one thread, except for {@link #isStale}, {@link #requested} and {@link #wantsDistances}.
  */
 public final class TemplateRenderer implements Renderer {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -28,12 +26,16 @@ public final class TemplateRenderer implements Renderer {
   private volatile List<String> warnings = List.of();
   private volatile boolean secret = true;
 
-  /** For a template without configuration. */
+  /**
+   * Creates a renderer for a template that has no access to published configuration.
+   */
   public TemplateRenderer(Path template) {
     this(template, PublishedConfig.none());
   }
 
-  /** For a template that may use this configuration. */
+  /**
+   * Creates a renderer for a template that may read the given configuration.
+   */
   public TemplateRenderer(Path template, PublishedConfig config) {
     this(template, config, TIMEOUT);
   }
@@ -44,16 +46,17 @@ public final class TemplateRenderer implements Renderer {
     this.timeout = timeout;
   }
 
-  /** Returns the template's name without its last ending. */
+  /**
+   * Returns the template's file name without its last extension.
+   */
   @Override
   public String fileName() {
     return String.valueOf(template.getFileName()).replaceFirst("(?<=.)\\.[^.]*$", "");
   }
 
   /**
-   * Parses the template and the files that it includes by names in quotes.
-   *
-   * @throws RenderException if the template is missing or one of the files is wrong
+   * Parses the template and the files that it includes by literal names.
+   * @throws RenderException if the template is missing or one of the files is invalid
    */
   @Override
   public void prepare() {
@@ -64,7 +67,9 @@ public final class TemplateRenderer implements Renderer {
     }
   }
 
-  /** Copies the warnings at the end, so that they do not vanish while the files are read again. */
+  /**
+   * Publishes the warnings once a rendering has ended, so that they do not disappear while the files are being reread.
+   */
   private void keepWarnings() {
     TemplateFiles files = last;
     warnings = files == null ? List.of() : files.warnings();
@@ -74,16 +79,15 @@ public final class TemplateRenderer implements Renderer {
     config.begin();
     TemplateFiles files = new TemplateFiles();
     ParsedTemplate parsed = new ParsedTemplate(template, config, snapshot, time, files);
-    last = files; // Also if parsing fails: isStale() then notices when a file is corrected.
+    // Set this even if parsing fails, so that isStale() notices when a file is corrected.
+    last = files;
     parsed.parse();
     return parsed;
   }
 
   /**
    * {@inheritDoc}
-   *
-   * @throws RenderException if the template is missing, wrong, too slow or its result too large;
-   *     one line with the file and the line
+   * @throws RenderException if the template is missing, invalid or too slow, or its output is too large; the message is one line with the file and line number
    */
   @Override
   public void render(Snapshot snapshot, Utf8Buffer out) {
@@ -94,7 +98,7 @@ public final class TemplateRenderer implements Renderer {
     } finally {
       keepWarnings();
     }
-    // Also if this rendering did not get to the call: an existing file keeps its mode.
+    // The output is secret even if this rendering did not reach the call that reads configuration, because an existing file keeps its mode.
     secret = parsed.isSecret() || !config.used().isEmpty();
   }
 
@@ -121,15 +125,16 @@ public final class TemplateRenderer implements Renderer {
   }
 
   /**
-   * Returns whether the template or a file that it includes shows published configuration, or is
-   * private itself.
+   * Returns whether the template or an included file outputs published configuration or has private permissions.
    */
   @Override
   public boolean isSecret() {
     return secret;
   }
 
-  /** Returns whether the template or a file that it includes uses distances; false if unread. */
+  /**
+   * Returns whether the template or an included file uses distances; false before the template has been read.
+   */
   @Override
   public boolean wantsDistances() {
     TemplateFiles files = last;

@@ -1,6 +1,5 @@
 /**
- * Renders files from templates that operators write, in the language of Pebble. The only package
- * that uses the Pebble library, which is loaded when the first template is parsed.
+ * Renders files from operators' templates, which are written in Pebble. This is the only package that uses the Pebble library, which is loaded when the first template is parsed.
  */
 @NullMarked
 package io.github.serfhandler.template;

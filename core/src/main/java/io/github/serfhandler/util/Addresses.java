@@ -6,12 +6,16 @@ import java.net.UnknownHostException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Addresses and ports as text. */
+/**
+ * Parses and formats IP addresses and ports.
+ */
 public final class Addresses {
   /** The largest port. */
   public static final int MAX_PORT = 65_535;
 
-  /** What is wrong with a text that {@link #port} rejects. */
+  /**
+   * The error text for a value that {@link #port} rejects.
+   */
   public static final String PORT_RULE = "not a port: a decimal number from 1 to 65535";
 
   private Addresses() {}
@@ -54,16 +58,20 @@ public final class Addresses {
     return (bytes[2 * index] & 0xff) << 8 | (bytes[2 * index + 1] & 0xff);
   }
 
-  /** Returns whether a client could connect to it: neither missing, a wildcard nor multicast. */
+  /**
+   * Returns whether a client could connect to an address, meaning that it is not null, a wildcard or multicast.
+   */
   public static boolean isUsable(@Nullable InetAddress address) {
     return address != null && !address.isAnyLocalAddress() && !address.isMulticastAddress();
   }
 
-  /** Returns the address of a literal, or null. Never looks up a name. */
+  /**
+   * Parses an IP address literal, or returns null if the text is not one. Never performs a DNS lookup.
+   */
   public static @Nullable InetAddress parse(String text) {
     try {
       if (text.indexOf(':') >= 0) {
-        // Java does not look up such a text, but rejects it if it is not a literal.
+        // Java never resolves a text that matches this pattern; it rejects an invalid literal.
         return Ipv6.PATTERN.matcher(text).matches() ? InetAddress.getByName(text) : null;
       }
       byte[] bytes = new byte[4];
@@ -83,7 +91,9 @@ public final class Addresses {
     }
   }
 
-  /** Returns a port from 1 to 65535, or 0 if the text is none. Ignores blanks around it. */
+  /**
+   * Parses a port from 1 to 65535, ignoring surrounding whitespace. Returns 0 if the text is not a valid port.
+   */
   public static int port(String text) {
     int port = number(text.strip());
     return port > 0 && port <= MAX_PORT ? port : 0;
@@ -99,7 +109,9 @@ public final class Addresses {
     return number;
   }
 
-  /** A class of its own, since {@code event} starts faster without regular expressions. */
+  /**
+   * Holder that compiles the pattern lazily, because the command {@code event} starts faster without regular expressions.
+   */
   private static final class Ipv6 {
     static final Pattern PATTERN = Pattern.compile("[0-9a-fA-F:][0-9a-fA-F:.]{1,63}");
   }

@@ -4,8 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Delays between attempts of something that fails: the first delay, then twice as long each time,
- * up to a maximum. Not thread-safe.
+ * Exponential backoff: the delay doubles after each failure, up to a maximum. Not thread-safe.
  */
 public final class Backoff {
   private final Duration first;
@@ -35,8 +34,7 @@ public final class Backoff {
   }
 
   /**
-   * Returns a random part of {@link #next()}, at least half of it, so that many nodes do not retry
-   * at the same moment.
+   * Returns a random delay between half and all of {@link #next()}, so that many nodes do not retry at the same moment.
    */
   public Duration nextWithJitter() {
     long nanos = next().toNanos();
@@ -48,7 +46,9 @@ public final class Backoff {
     return next.equals(first);
   }
 
-  /** Begins with the first delay again, after a success. */
+  /**
+   * Resets to the first delay after a success.
+   */
   public void reset() {
     next = first;
   }

@@ -15,16 +15,18 @@ import java.util.Map;
 import jdk.net.ExtendedSocketOptions;
 
 /**
- * Connections that show only whether somebody listens: nothing is sent. All are opened at once,
- * while the caller goes on. Confined to one thread.
- *
- * @param <K> what the caller calls each place
+ * Tests whether TCP endpoints accept connections, without sending any data. All connections are opened concurrently and without blocking. Confined to one thread.
+ * @param <K> the type of key by which the caller identifies each endpoint
  */
 public final class Connections<K> implements AutoCloseable {
-  /** The failure of a connection that is still on its way, as behind a firewall that drops it. */
+  /**
+   * The failure reason for a connection that is still in progress, for example because a firewall drops its packets.
+   */
   public static final String NO_ANSWER = "no answer";
 
-  /** The failure where nobody listens. */
+  /**
+   * The failure reason if nothing listens at the endpoint.
+   */
   public static final String REFUSED = "connection refused";
 
   private final Selector selector;
@@ -32,9 +34,8 @@ public final class Connections<K> implements AutoCloseable {
   private final Map<K, String> failures = new HashMap<>();
 
   /**
-   * Begins to connect.
-   *
-   * @throws UncheckedIOException if no more files may be open
+   * Starts connecting to all endpoints.
+   * @throws UncheckedIOException if the limit of open files is reached
    */
   public Connections(Map<K, InetSocketAddress> places) {
     try {
@@ -52,7 +53,9 @@ public final class Connections<K> implements AutoCloseable {
     }
   }
 
-  /** Connects, and returns what {@link #await} does. */
+  /**
+   * Connects to all endpoints and returns the failures, as {@link #await} does.
+   */
   public static <K> Map<K, String> failures(Map<K, InetSocketAddress> places, Duration timeout) {
     try (Connections<K> connections = new Connections<>(places)) {
       return connections.await(timeout);
@@ -60,13 +63,12 @@ public final class Connections<K> implements AutoCloseable {
   }
 
   /**
-   * Lets a connection end before the server accepts it, as HAProxy does: nothing is acknowledged,
-   * and a reset follows. MariaDB blocks a machine after 100 connections without a login, and other
-   * servers write a line for each one.
+   * Configures a socket so that the server application never accepts its connection, as HAProxy does: the final ACK is delayed, and closing sends a reset. MariaDB blocks a host after 100 connections without a login, and other servers log each one.
    */
   public static void hide(SocketChannel channel) throws IOException {
     channel.setOption(StandardSocketOptions.SO_LINGER, 0);
-    if (channel.supportedOptions().contains(ExtendedSocketOptions.TCP_QUICKACK)) { // On Linux.
+    // Available on Linux.
+    if (channel.supportedOptions().contains(ExtendedSocketOptions.TCP_QUICKACK)) {
       channel.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
     }
   }
@@ -83,19 +85,23 @@ public final class Connections<K> implements AutoCloseable {
         open.put(channel.register(selector, SelectionKey.OP_CONNECT), name);
       }
     } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
-      failures.put(name, reason(e)); // For example, there is no way to its network, or no IPv6.
+      failures.put(name, reason(e)); // For example, there is no route to the network, or no IPv6.
       channel.close();
     }
   }
 
-  /** On the loopback interface, a connection to an unused port can meet itself. */
+  /**
+   * Rejects a self-connection, which can occur when connecting to an unused port on the loopback interface.
+   */
   private static void requireOther(SocketChannel channel) throws IOException {
     if (channel.getLocalAddress().equals(channel.getRemoteAddress())) {
       throw new ConnectException(REFUSED);
     }
   }
 
-  /** Waits at most so long, and returns why each connection failed that is not made by then. */
+  /**
+   * Waits up to the timeout, and returns the failure reason for each connection that was not established.
+   */
   public Map<K, String> await(Duration timeout) {
     long end = System.nanoTime() + timeout.toNanos();
     try {

@@ -5,30 +5,36 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the processor time of one piece of work, since a busy machine is no fault of that work.
- * Confined to its thread, which asks often.
+ * Limits the CPU time of one task. CPU time is used because a busy machine is not the task's fault. Confined to the task's thread, which polls frequently.
  */
 public final class CpuTimeLimit {
-  /** Quicker work does not ask for its processor time, which loads many classes. */
+  /**
+   * Elapsed time before CPU time is first queried. Faster tasks avoid the query, which loads many classes.
+   */
   public static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Others may wait for the work, so it ends at the latest after so many times its limit. */
+  /**
+   * The task is stopped after this multiple of its limit in elapsed time, because others may be waiting for it.
+   */
   private static final int BUSY_FACTOR = 6;
 
   private final long limit;
 
-  /** The processor time of this thread when the work became slow; negative before. */
+  /**
+   * The CPU time of this thread when the task became slow; negative until then.
+   */
   private long processorBegin = -1;
 
-  /** Creates one for work that begins now. */
+  /**
+   * Creates a limit for a task that starts now.
+   */
   public CpuTimeLimit(Duration limit) {
     this.limit = limit.toNanos();
   }
 
   /**
-   * Returns whether the work has to end.
-   *
-   * @param nanos how long it has taken so far
+   * Returns whether the task must stop.
+   * @param nanos the elapsed time of the task so far
    */
   public boolean isReachedAfter(long nanos) {
     if (nanos > QUICK_NANOS && processorBegin < 0) {

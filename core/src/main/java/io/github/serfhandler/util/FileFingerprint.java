@@ -11,18 +11,20 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The attributes of a file or directory that change when somebody writes to it or replaces it.
- * Immutable.
- *
+ * The attributes of a file or directory that change when it is modified or replaced. Immutable.
  * @param inode identifies the file in its file system
  * @param size in bytes; -1 for a missing file
- * @param timeNanos when it was changed, in nanoseconds since 1970
+ * @param timeNanos the modification or status change time, in nanoseconds since 1970
  */
 public record FileFingerprint(long inode, long size, long timeNanos) {
-  /** A file that does not exist or cannot be accessed. */
+  /**
+   * The fingerprint of a file that does not exist or cannot be accessed.
+   */
   public static final FileFingerprint MISSING = new FileFingerprint(0, -1, Long.MIN_VALUE);
 
-  /** File times advance in steps of some milliseconds. */
+  /**
+   * Upper bound for the granularity of file timestamps, which advance in steps of several milliseconds.
+   */
   private static final long TIME_STEP_MILLIS = 100;
 
   /** Reads the fingerprint of a file, with its modification time. */
@@ -39,8 +41,7 @@ public record FileFingerprint(long inode, long size, long timeNanos) {
   }
 
   /**
-   * Reads the fingerprint of a file, with its status change time (ctime). It shows also writes that
-   * restore the old modification time, as archivers do, but a new name, mode or owner as well.
+   * Reads the fingerprint of a file, with its status change time (ctime). That time also reveals writes that restore the old modification time, as archivers do. However, it changes with the name, mode or owner as well.
    */
   public static FileFingerprint withStatusTime(Path file, LinkOption... options) {
     try {
@@ -54,7 +55,9 @@ public record FileFingerprint(long inode, long size, long timeNanos) {
     }
   }
 
-  /** Written out: a start of {@code members} would pay 40 ms for the first generated one. */
+  /**
+   * Implemented explicitly, because bootstrapping the first generated record method would add 40 ms to the startup of {@code members}.
+   */
   @Override
   public boolean equals(Object other) {
     return other instanceof FileFingerprint that
@@ -74,9 +77,7 @@ public record FileFingerprint(long inode, long size, long timeNanos) {
   }
 
   /**
-   * Returns whether any later change gives another fingerprint. A file that changed just now can
-   * change again at the same file time.
-   *
+   * Returns whether any later change is certain to give a different fingerprint. A file that has just changed can change again with the same timestamp.
    * @param nowMillis the time before the fingerprint was read, in milliseconds since 1970
    */
   public boolean isSettled(long nowMillis) {

@@ -24,11 +24,10 @@ public final class FileLock implements AutoCloseable {
   }
 
   /**
-   * Locks a file, or closes it if another process keeps the lock until the timeout.
-   *
-   * @param channel open for writing; the lock closes it
+   * Locks a file, waiting up to the timeout. The channel is closed if the lock is not acquired.
+   * @param channel open for writing; closing the lock closes it
    * @return empty after the timeout
-   * @throws IOException if the file system has no locks; the channel is then closed
+   * @throws IOException if the file system does not support locks; the channel is then closed
    */
   public static Optional<FileLock> acquire(FileChannel channel, Duration timeout)
       throws IOException, InterruptedException {
@@ -74,7 +73,9 @@ public final class FileLock implements AutoCloseable {
     }
   }
 
-  /** Releases the lock and closes the file. The file stays. */
+  /**
+   * Releases the lock and closes the file. The file is not deleted.
+   */
   @Override
   public void close() throws IOException {
     channel.close();

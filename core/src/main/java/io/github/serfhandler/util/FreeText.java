@@ -38,7 +38,9 @@ public final class FreeText {
     return "";
   }
 
-  /** Returns at most so many characters, including the three dots that end a truncated text. */
+  /**
+   * Truncates a text to at most {@code maxChars} characters, including the three dots that mark the truncation.
+   */
   public static String truncate(String text, int maxChars) {
     return text.length() <= maxChars ? text : SafeText.shorten(text, maxChars - ELLIPSIS.length());
   }

@@ -3,11 +3,8 @@ package io.github.serfhandler.util;
 import java.util.function.LongSupplier;
 
 /**
- * Has Java collect all garbage when its heap has grown by an eighth. Not thread-safe.
- *
- * <p>The serial collector of Java 25 lets old garbage lie until the heap has its maximum size. Work
- * that replaces many small objects again and again, as rendering does, so takes all the memory that
- * it may have. A collection stops all threads; together they take at most 1 % of the time.
+ * Triggers a full garbage collection when the heap has grown by an eighth. Not thread-safe.
+ * <p>The serial collector of Java 25 does not collect the old generation until the heap reaches its maximum size. Work that keeps replacing many small objects, such as rendering, therefore uses all the memory it is allowed. Each collection stops all threads, so collections are limited to 1 % of the time.
  */
 public final class HeapTrimmer {
   private static final int PAUSE_FACTOR = 100;
@@ -21,7 +18,9 @@ public final class HeapTrimmer {
 
   private long earliest;
 
-  /** Creates one for the heap of this process. */
+  /**
+   * Creates a trimmer for the heap of this process.
+   */
   public HeapTrimmer() {
     this(Runtime.getRuntime()::totalMemory, System::gc, System::nanoTime);
   }
@@ -34,7 +33,9 @@ public final class HeapTrimmer {
     this.earliest = nanos.getAsLong();
   }
 
-  /** Collects if that is due; otherwise it costs next to nothing. */
+  /**
+   * Runs a collection if one is due. The call is very cheap otherwise.
+   */
   public void trim() {
     long size = heapBytes.getAsLong();
     smallest = Math.min(smallest, size);

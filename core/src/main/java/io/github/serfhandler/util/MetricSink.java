@@ -1,11 +1,8 @@
 package io.github.serfhandler.util;
 
 /**
- * Receives the current values of metrics, for one reader. Confined to one thread.
- *
- * <p>Names have the prefix {@code serf_handler_} and the unit as suffix: node_exporter merges them
- * with those of the machine. Labels are name and value in turn. The reference page {@code
- * docs/reference/metrics.md} lists all of them.
+ * Receives the current values of metrics for one scrape. Confined to one thread.
+ * <p>Names have the prefix {@code serf_handler_} and the unit as a suffix, because node_exporter merges them with the machine's metrics. Labels are passed as alternating names and values. The reference page {@code docs/reference/metrics.md} lists all metrics.
  */
 public interface MetricSink {
   /** Adds a value that can rise and fall. */

@@ -4,7 +4,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Short texts for long lists. Stateless. */
+/**
+ * Abbreviates long lists for messages. Stateless.
+ */
 public final class Names {
   private static final int MAX_SHOWN = 3;
 

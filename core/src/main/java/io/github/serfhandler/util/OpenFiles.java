@@ -6,21 +6,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/** How many files and connections this process may have open ({@code ulimit -n}). Stateless. */
+/**
+ * Derives connection limits from the file descriptor limit of this process ({@code ulimit -n}). Stateless.
+ */
 public final class OpenFiles {
   private static final String NAME = "Max open files";
 
-  /** For Java, our own files, checks and programs. */
+  /**
+   * File descriptors reserved for the JVM, serf-handler's own files, checks and programs.
+   */
   private static final int OWN = 80;
 
   private OpenFiles() {}
 
   /**
-   * Returns how many connections a server may accept, so that this process can always open files
-   * and start programs, whatever the clients do.
-   *
-   * @param most the limit of the server itself
-   * @param share the server gets at most one part of this many
+   * Returns how many connections a server may accept, so that clients can never prevent this process from opening files and starting programs.
+   * @param most the server's own limit
+   * @param share the server gets at most the file descriptor limit divided by this number
    */
   public static int connections(int most, int share) {
     return connections(most, share, max());
@@ -43,11 +45,13 @@ public final class OpenFiles {
     }
   }
 
-  /** Returns the first number of a line: {@code Max open files 1024 524288 files}. */
+  /**
+   * Returns the soft limit, which is the first number in a line such as {@code Max open files 1024 524288 files}.
+   */
   private static int soft(String line) {
     String soft = line.substring(NAME.length()).strip().split(" ", 2)[0];
     return !soft.matches("[0-9]{1,9}")
         ? Integer.MAX_VALUE
-        : Integer.parseInt(soft); // Or "unlimited".
+        : Integer.parseInt(soft); // The value may also be "unlimited".
   }
 }

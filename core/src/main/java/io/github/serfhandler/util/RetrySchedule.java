@@ -4,10 +4,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The times of work that follows changes: once the changes have settled, and again after each
- * failure until it succeeds. Not thread-safe. The caller passes the time, as of {@link
- * System#nanoTime}.
- *
+ * Debounces work that is triggered by changes, and retries it with backoff until it succeeds. Not thread-safe. The caller supplies the time from {@link System#nanoTime}.
  * <pre>
  *   schedule.changed(now);
  *   if (schedule.poll(now)) {      // also true when a retry is due
@@ -29,28 +26,29 @@ public final class RetrySchedule {
   private boolean scheduled;
   private long due;
 
-  /** Until when a change follows an earlier one, or the last work; null before the first. */
+  /**
+   * End of the quiet period after the last change or run; null before the first. A change before this time is not the first of its burst.
+   */
   private @Nullable Long busyUntil;
 
-  /** No work begins before this time; null for any time. */
+  /**
+   * No work starts before this time; null if there is no such restriction.
+   */
   private @Nullable Long earliest;
 
   /**
-   * Creates a schedule without work.
-   *
-   * @param quiet how long there must be no change before the work begins
-   * @param max longest delay from the first change on
-   * @param maxRetry longest delay after a failure; the first is one second
+   * Creates an empty schedule.
+   * @param quiet how long there must be no change before the work starts
+   * @param max maximum delay after the first change
+   * @param maxRetry maximum delay after a failure; the first retry is after one second
    */
   public RetrySchedule(Duration quiet, Duration max, Duration maxRetry) {
     this(quiet, max, maxRetry, /* firstAtOnce= */ false);
   }
 
   /**
-   * Creates a schedule without work.
-   *
-   * @param firstAtOnce whether a change does not wait that comes after a quiet time; those that
-   *     follow it do
+   * Creates an empty schedule with optional leading-edge debouncing.
+   * @param firstAtOnce whether the first change after a quiet period triggers the work immediately; subsequent changes are still debounced
    */
   public RetrySchedule(Duration quiet, Duration max, Duration maxRetry, boolean firstAtOnce) {
     this.quietNanos = quiet.toNanos();
@@ -59,7 +57,9 @@ public final class RetrySchedule {
     this.backoff = new Backoff(FIRST_RETRY, maxRetry);
   }
 
-  /** Reports a change. The next retry then comes after a short delay again. */
+  /**
+   * Reports a change, and resets the retry backoff.
+   */
   public void changed(long now) {
     if (!changed) {
       changed = true;
@@ -80,7 +80,9 @@ public final class RetrySchedule {
     }
   }
 
-  /** Returns whether the work is due; if so, nothing is scheduled afterwards. */
+  /**
+   * Returns whether the work is due, and if so, clears the schedule.
+   */
   public boolean poll(long now) {
     if (remaining(now) > 0) {
       return false;
@@ -96,12 +98,16 @@ public final class RetrySchedule {
     schedule(now, backoff.next());
   }
 
-  /** The next retry comes after a short delay again. */
+  /**
+   * Resets the retry backoff.
+   */
   public void succeeded() {
     backoff.reset();
   }
 
-  /** Lets no work begin for a time, whatever changes. */
+  /**
+   * Prevents work from starting for the given time, regardless of changes.
+   */
   public void pause(long now, Duration time) {
     earliest = now + time.toNanos();
   }

@@ -3,7 +3,9 @@ package io.github.serfhandler.util;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/** The hash function SHA-256, which every Java has. */
+/**
+ * SHA-256 hashing without checked exceptions. Every Java runtime provides the algorithm.
+ */
 public final class Sha256 {
   private Sha256() {}
 

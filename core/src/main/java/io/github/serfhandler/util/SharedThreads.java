@@ -9,21 +9,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A few daemon threads for many {@link WorkerThread workers}, none of which can hold up the others.
- * Thread-safe.
- *
- * <p>A thread costs 100 KiB, and most steps take a millisecond. So {@link #QUICK_STEPS} steps run
- * at a time, the one that is due longest first. A step that waits for a program, or has run for
- * {@link #PATIENCE}, does not count any more: it keeps its thread, and the others get a new one.
- * With 200 files of which 3 hang, there are 3 threads more than before, until they end.
- *
- * <p>A worker runs one step at a time, and each step sees what the one before has done.
+ * A small pool of daemon threads for many {@link WorkerThread workers}, in which no worker can hold up the others. Thread-safe.
+ * <p>A thread costs 100 KiB, and most steps take a millisecond. Therefore {@link #QUICK_STEPS} steps run at a time, the most overdue first. A step that waits for a program, or has run for {@link #PATIENCE}, stops counting towards that limit: it keeps its thread, and the pool starts another one. With 200 files of which 3 hang, there are 3 additional threads until those steps end.
+ * <p>A worker runs one step at a time, and each step sees the effects of the previous one.
  */
 public final class SharedThreads {
   private static final int QUICK_STEPS = 8;
   private static final long PATIENCE = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** One more than work, since one must notice when all others are slow. */
+  /**
+   * One more than the number of concurrent steps, because an idle thread must notice when all others have become slow.
+   */
   private static final int KEPT_THREADS = QUICK_STEPS + 1;
 
   private static final long MAX_WAIT = TimeUnit.DAYS.toNanos(1);
@@ -44,13 +40,17 @@ public final class SharedThreads {
   @GuardedBy("this")
   private boolean closed;
 
-  /** The task of a worker. Its fields are guarded by the threads. */
+  /**
+   * The scheduled task of one worker. Its fields are guarded by the lock of the pool.
+   */
   final class Job {
     private final String title;
     private final WorkerThread worker;
     private final WorkerThread.Task task;
 
-    /** When its next step is due. */
+    /**
+     * When the next step is due.
+     */
     private long due = System.nanoTime();
 
     private boolean isRunning;
@@ -64,16 +64,21 @@ public final class SharedThreads {
       this.task = task;
     }
 
-    /** Makes a step due after this time, unless one is due earlier. */
+    /**
+     * Schedules a step after the given delay, unless one is due earlier.
+     */
     void schedule(long nanos) {
       synchronized (SharedThreads.this) {
         long time = System.nanoTime() + Math.min(nanos, MAX_WAIT);
         due = time - due < 0 ? time : due;
-        SharedThreads.this.notify(); // Each idle thread looks at all jobs.
+        // Waking one thread is enough, because each idle thread examines all jobs.
+        SharedThreads.this.notify();
       }
     }
 
-    /** The running step will take long. */
+    /**
+     * Marks the running step as slow, so that other steps can start immediately.
+     */
     void slow() {
       synchronized (SharedThreads.this) {
         quickUntil = System.nanoTime();
@@ -95,14 +100,18 @@ public final class SharedThreads {
     this.onThreadLimit = onThreadLimit;
   }
 
-  /** Adds a worker that has no thread of its own, before the {@link #start}. */
+  /**
+   * Adds a worker that has no thread of its own. Must be called before {@link #start}.
+   */
   public synchronized void add(String title, WorkerThread worker, WorkerThread.Task task) {
     Job job = new Job(name + "-" + title, worker, task);
     worker.share(job);
     jobs.add(job);
   }
 
-  /** Starts the threads, which run each task at once. */
+  /**
+   * Starts the threads. Each task runs immediately.
+   */
   public synchronized void start() {
     while (threads.size() < Math.min(jobs.size(), KEPT_THREADS)) {
       addThread();
@@ -128,7 +137,7 @@ public final class SharedThreads {
         }
       }
     } catch (InterruptedException e) {
-      thread.interrupt(); // Closed.
+      thread.interrupt(); // The pool was closed.
     } finally {
       leave();
     }
@@ -144,7 +153,9 @@ public final class SharedThreads {
     notify();
   }
 
-  /** Waits for a step that may begin; returns null if this thread is not needed any more. */
+  /**
+   * Waits for a step that may start. Returns null if this thread is no longer needed.
+   */
   private synchronized @Nullable Job next() throws InterruptedException {
     while (!closed) {
       long now = System.nanoTime();
@@ -152,7 +163,8 @@ public final class SharedThreads {
       int running = 0;
       int quick = 0;
       long untilSlow = MAX_WAIT;
-      for (int i = 0; i < jobs.size(); i++) { // Needs no memory, which a step may have used up.
+      // An indexed loop allocates nothing, which matters if a step has exhausted the heap.
+      for (int i = 0; i < jobs.size(); i++) {
         Job job = jobs.get(i);
         if (!job.isRunning) {
           first = first == null || job.due - first.due < 0 ? job : first;
@@ -172,15 +184,18 @@ public final class SharedThreads {
         first.quickUntil = now + PATIENCE;
         return first;
       } else if (threads.size() - (running - quick) > KEPT_THREADS) {
-        leave(); // At once, or the other idle ones would count this one and end, too.
+        // Deregister now, or the other idle threads would still count this one and exit too.
+        leave();
         return null;
       }
-      wait((wait > 0 ? wait : untilSlow) / 1_000_000 + 1); // Rounded up, or it would wait again.
+      wait((wait > 0 ? wait : untilSlow) / 1_000_000 + 1); // Round up to avoid waking too early.
     }
     return null;
   }
 
-  /** Has another thread look for the next step. */
+  /**
+   * Wakes or starts another thread to wait for the next step.
+   */
   @GuardedBy("this")
   private void keepOneIdle(int running) {
     notify();
@@ -190,7 +205,8 @@ public final class SharedThreads {
     try {
       addThread();
       lacksThreads = false;
-    } catch (OutOfMemoryError e) { // Also if the process may have no more threads.
+    // This is also thrown if the process has reached its thread limit.
+    } catch (OutOfMemoryError e) {
       if (!lacksThreads) {
         onThreadLimit.accept(e);
       }
@@ -198,7 +214,9 @@ public final class SharedThreads {
     }
   }
 
-  /** Closes the workers and waits for the ends of their steps, together at most so long. */
+  /**
+   * Closes the workers and waits for their running steps, for at most the timeout in total.
+   */
   public void close(Duration timeout) {
     long end = System.nanoTime() + timeout.toNanos();
     List<Thread> all;

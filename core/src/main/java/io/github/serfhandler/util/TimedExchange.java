@@ -14,18 +14,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A request and its answer over a connection of their own, which the server closes after the
- * answer. Stateless.
+ * Performs one request/response exchange with a deadline, on a dedicated connection that the server closes after the response. Stateless.
  */
 public final class TimedExchange {
   private TimedExchange() {}
 
   /**
-   * Connects, sends a request and returns the answer.
-   *
-   * @param maxBytes how much of the answer is read
-   * @param timeout for all of it; a server that sends without end cannot prolong it
-   * @throws SocketTimeoutException if it is over
+   * Connects, sends a request and returns the response.
+   * @param maxBytes maximum number of response bytes to read
+   * @param timeout for the whole exchange; a server that keeps sending cannot extend it
+   * @throws SocketTimeoutException if the timeout expires
    */
   public static byte[] run(SocketAddress server, byte[] request, int maxBytes, Duration timeout)
       throws IOException, InterruptedException {

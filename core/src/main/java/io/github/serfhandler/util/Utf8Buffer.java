@@ -8,7 +8,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** A growing buffer of UTF-8 text, reused so that large files leave no garbage. Not thread-safe. */
+/**
+ * A growable buffer of UTF-8 text. It is reusable, so that rendering large files creates no garbage. Not thread-safe.
+ */
 public class Utf8Buffer {
   private byte[] bytes = new byte[512];
   private int length;
@@ -34,7 +36,8 @@ public class Utf8Buffer {
   }
 
   /** Appends ASCII text. */
-  @SuppressWarnings("deprecation") // It leaves out the upper half of a character: ASCII has none.
+  // The deprecated method drops the high byte of each character, which is zero for ASCII.
+  @SuppressWarnings("deprecation")
   public Utf8Buffer ascii(String text) {
     reserve(text.length());
     text.getBytes(0, text.length(), bytes, length);
@@ -92,7 +95,7 @@ public class Utf8Buffer {
 
   /** Appends {@link Addresses#text}. */
   public Utf8Buffer address(InetAddress address) {
-    if (address instanceof Inet4Address) { // Most are, and this leaves no garbage.
+    if (address instanceof Inet4Address) { // Fast path without garbage for the common case of IPv4.
       byte[] parts = address.getAddress();
       number(parts[0] & 0xff).ascii('.').number(parts[1] & 0xff).ascii('.');
       return number(parts[2] & 0xff).ascii('.').number(parts[3] & 0xff);
@@ -110,12 +113,16 @@ public class Utf8Buffer {
         : ascii('[').address(address).ascii("]:").number(port);
   }
 
-  /** Appends text as a JSON string, with escapes for all that {@link SafeText} rejects. */
+  /**
+   * Appends text as a JSON string, escaping every character that {@link SafeText} rejects.
+   */
   public Utf8Buffer quoted(String text) {
     return quoted(text, false);
   }
 
-  /** Appends text as a double-quoted YAML string: its escapes beyond U+FFFF differ from JSON. */
+  /**
+   * Appends text as a double-quoted YAML string, whose escapes for characters above U+FFFF differ from those of JSON.
+   */
   public Utf8Buffer quotedForYaml(String text) {
     return quoted(text, true);
   }
@@ -152,7 +159,7 @@ public class Utf8Buffer {
 
   private void reserve(int more) {
     if (more > bytes.length - length) {
-      // Fails at 2 GiB instead of wrapping.
+      // Fails at 2 GiB instead of overflowing.
       int needed = Math.addExact(length, more);
       bytes = Arrays.copyOf(bytes, Math.max(needed, bytes.length + (bytes.length >> 1)));
     }

@@ -11,30 +11,32 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A daemon thread that repeats a task when it is due or was signalled. Thread-safe.
- *
- * <p>{@link #close} interrupts only what runs in {@link #interruptibly}: an interrupt in the middle
- * of a write would leave half a file.
+ * A daemon thread that runs a task repeatedly, whenever it is due or the thread is signalled. Thread-safe.
+ * <p>{@link #close} interrupts only code that runs in {@link #interruptibly}, because an interrupt during a write would leave a partial file.
  */
 public final class WorkerThread implements AutoCloseable {
-  /** The time until the next run of a task that only waits for a signal. */
+  /**
+   * The delay that a task returns to sleep until it is signalled.
+   */
   public static final long NEVER = Long.MAX_VALUE;
 
-  /** Work in small steps. */
+  /**
+   * Recurring work that is done in short steps.
+   */
   @FunctionalInterface
   public interface Task {
     /**
-     * Does what is due.
-     *
+     * Performs the work that is due.
      * @return nanoseconds until the next call; {@link #NEVER} to wait for a signal
      */
     long run() throws InterruptedException;
   }
 
-  /** A call that may take long. */
+  /**
+   * A call that may block for a long time.
+   */
   @FunctionalInterface
   public interface Call<T, E extends Exception> {
-    /** Runs it. */
     T run() throws E, InterruptedException;
   }
 
@@ -56,14 +58,14 @@ public final class WorkerThread implements AutoCloseable {
 
   private volatile SharedThreads.@Nullable Job shared;
 
-  /** Creates a worker without a thread. */
+  /**
+   * Creates a worker whose thread is not started yet.
+   */
   public WorkerThread() {}
 
   /**
-   * Returns an executor with one daemon thread, which ends after 30 s without a task. It drops
-   * tasks after its shutdown.
-   *
-   * @param maxTasks how many tasks may wait; it rejects one more
+   * Returns an executor with one daemon thread, which exits after 30 s without a task. Tasks submitted after shutdown are discarded.
+   * @param maxTasks the capacity of the queue; further tasks are rejected
    */
   public static ThreadPoolExecutor executor(String name, int maxTasks) {
     ThreadPoolExecutor executor =
@@ -88,8 +90,7 @@ public final class WorkerThread implements AutoCloseable {
   }
 
   /**
-   * Starts the thread, which runs the task at once. Without effect once that has succeeded.
-   *
+   * Starts the thread, which runs the task immediately. Has no effect if the thread was already started.
    * @param log receives unexpected exceptions, after which the task runs again
    */
   public synchronized void start(String name, Task task, System.Logger log) {
@@ -110,30 +111,35 @@ public final class WorkerThread implements AutoCloseable {
     return started;
   }
 
-  /** Lets shared threads do what its own would. */
+  /**
+   * Makes this worker run on shared threads instead of its own thread.
+   */
   void share(SharedThreads.Job job) {
     shared = job;
   }
 
   /**
-   * Returns whether Java could not start a thread. It reports that as a lack of memory, but the
-   * user, or the service, may have no more processes; more memory for Java does not help.
+   * Returns whether an error means that Java could not start a thread. Java reports that as an out-of-memory error, but the cause may be the process limit of the user or service, and a larger heap does not help.
    */
   public static boolean isLackOfThreads(@Nullable Throwable error) {
     return error instanceof OutOfMemoryError
         && String.valueOf(error.getMessage()).contains("native thread");
   }
 
-  /** Returns an unexpected error for the log, with the remedy if it is a lack of memory. */
+  /**
+   * Describes an unexpected error for the log, with the remedy if the heap is exhausted.
+   */
   public static String describe(Throwable error) {
     return error instanceof OutOfMemoryError && !isLackOfThreads(error)
         ? "Java has too little memory; set for example SERF_HANDLER_HEAP="
             + 2 * (Runtime.getRuntime().maxMemory() >> 20)
-            + "m in the environment" // Without formatted(): its class may not be loaded yet.
+            + "m in the environment" // Avoid formatted(), whose classes may not be loaded yet.
         : error.toString();
   }
 
-  /** Runs the task soon. */
+  /**
+   * Makes the task run as soon as possible.
+   */
   public void signal() {
     SharedThreads.Job job = shared;
     if (job != null) {
@@ -149,30 +155,34 @@ public final class WorkerThread implements AutoCloseable {
   private void work(Task task, System.Logger log) {
     try {
       while (await(run(task, log))) {
-        // The task runs in the condition.
+        // The task runs in the loop condition.
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // Closed.
+      Thread.currentThread().interrupt(); // The worker was closed.
     }
   }
 
   static long run(Task task, System.Logger log) throws InterruptedException {
     try {
       return task.run();
-    } catch (RuntimeException | Error e) { // For example no memory, or no thread.
+    // For example, the JVM is out of memory or cannot create a thread.
+    } catch (RuntimeException | Error e) {
       String what = "internal error in " + Thread.currentThread().getName() + "; retrying";
       log.log(Level.ERROR, e instanceof OutOfMemoryError ? what + ": " + describe(e) : what, e);
       return RETRY_NANOS;
     }
   }
 
-  /** Returns false once this is closed. */
+  /**
+   * Waits for a signal or the timeout. Returns false once this worker is closed.
+   */
   private synchronized boolean await(long nanos) throws InterruptedException {
     long begin = System.nanoTime();
     long max = Math.min(nanos, MAX_WAIT_NANOS);
     long left = max;
     while (!closed && !signalled && left > 0) {
-      wait(left / 1_000_000 + 1); // Rounded up: too early would need another wait.
+      // The wait is rounded up, because waking too early would need another wait.
+      wait(left / 1_000_000 + 1);
       left = max - (System.nanoTime() - begin);
     }
     signalled = false;
@@ -180,9 +190,8 @@ public final class WorkerThread implements AutoCloseable {
   }
 
   /**
-   * Runs a part of the task that {@link #close} may interrupt, also within another one.
-   *
-   * @throws InterruptedException if it was interrupted, or this was closed before
+   * Runs a part of the task that {@link #close} may interrupt. Calls may be nested.
+   * @throws InterruptedException if the call was interrupted, or this worker was already closed
    */
   public <T, E extends Exception> T interruptibly(Call<T, E> call) throws E, InterruptedException {
     Thread before;
@@ -199,15 +208,15 @@ public final class WorkerThread implements AutoCloseable {
       synchronized (this) {
         interruptible = before;
         if (closed) {
-          boolean unused = Thread.interrupted(); // It would hit the next write.
+          // Clear the interrupt, which would otherwise abort the next write.
+          boolean unused = Thread.interrupted();
         }
       }
     }
   }
 
   /**
-   * Waits {@link #interruptibly} for a program. Workers that {@link SharedThreads share} the thread
-   * go on at once with another one.
+   * Waits {@link #interruptibly} for an external program. Other workers that {@link SharedThreads share} the thread continue immediately on another thread.
    */
   public <T, E extends Exception> T awaitProgram(Call<T, E> call) throws E, InterruptedException {
     SharedThreads.Job job = shared;
@@ -217,7 +226,9 @@ public final class WorkerThread implements AutoCloseable {
     return interruptibly(call);
   }
 
-  /** Interrupts what may be interrupted and runs the task no more; does not wait for its end. */
+  /**
+   * Stops running the task and interrupts any interruptible call. Does not wait for the thread to exit.
+   */
   @Override
   public synchronized void close() {
     closed = true;
@@ -227,7 +238,9 @@ public final class WorkerThread implements AutoCloseable {
     }
   }
 
-  /** Closes workers and waits for the ends of their threads, together at most so long. */
+  /**
+   * Closes workers and waits for their threads to exit, for at most the timeout in total.
+   */
   public static void closeAll(List<WorkerThread> workers, Duration timeout) {
     long end = System.nanoTime() + timeout.toNanos();
     workers.forEach(WorkerThread::close);
@@ -245,7 +258,9 @@ public final class WorkerThread implements AutoCloseable {
     return thread != null && thread.isAlive();
   }
 
-  /** Waits for the end of the thread. */
+  /**
+   * Waits up to the timeout for the thread to exit.
+   */
   public void join(Duration timeout) throws InterruptedException {
     Thread started;
     synchronized (this) {

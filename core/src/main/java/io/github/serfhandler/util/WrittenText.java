@@ -10,7 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.regex.Pattern;
 
-/** Decodes text as people save it: in UTF-8 or UTF-16, with the line ends of Windows. Stateless. */
+/**
+ * Decodes text files as editors save them: in UTF-8 or UTF-16, possibly with Windows line endings. Stateless.
+ */
 public final class WrittenText {
   private static final byte[] GIT_CRYPT = "\0GITCRYPT\0".getBytes(UTF_8);
 
@@ -18,7 +20,9 @@ public final class WrittenText {
 
   private WrittenText() {}
 
-  /** The text has another encoding than UTF-8. */
+  /**
+   * Thrown when a file is not valid text in a supported encoding.
+   */
   public static final class EncodingException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -29,7 +33,9 @@ public final class WrittenText {
       this.line = line;
     }
 
-    /** Returns the line of the first byte that is not UTF-8. */
+    /**
+     * Returns the line number of the first invalid byte.
+     */
     public int line() {
       return line;
     }
@@ -41,8 +47,7 @@ public final class WrittenText {
   }
 
   /**
-   * Returns the text of a file in UTF-8, or in UTF-16 as Notepad and Windows PowerShell also write
-   * it, without its byte order mark.
+   * Decodes a file in UTF-8, or in UTF-16 as Notepad and Windows PowerShell may write it, and removes the byte order mark.
    */
   public static String decode(byte[] bytes) throws EncodingException {
     Charset encoding = encoding(bytes);
@@ -66,7 +71,9 @@ public final class WrittenText {
         && Arrays.equals(bytes, 0, start.length, start, 0, start.length);
   }
 
-  /** Whether there are control characters that no editor writes. */
+  /**
+   * Returns whether the bytes contain control characters that no editor writes.
+   */
   private static boolean isBinary(byte[] bytes) {
     for (byte b : bytes) {
       if (b >= 0 && b < ' ' && "\t\n\f\r\u001b".indexOf(b) < 0) {
@@ -76,7 +83,9 @@ public final class WrittenText {
     return false;
   }
 
-  /** Returns the bytes of a file as they are, or as UTF-8 without a mark if they are UTF-16. */
+  /**
+   * Converts UTF-16 to UTF-8 without a byte order mark. Other input is returned unchanged.
+   */
   public static byte[] withoutUtf16(byte[] bytes) {
     Charset encoding = encoding(bytes);
     if (encoding.equals(UTF_8)) {
@@ -106,10 +115,8 @@ public final class WrittenText {
   }
 
   /**
-   * Returns the text of a file that becomes part of another one, as editors of this machine save
-   * it: without a byte order mark, and with LF instead of CR LF.
-   *
-   * @param text decoded as UTF-8, or with a character for each byte
+   * Normalizes the text of a file that is embedded in another one: removes the byte order mark and replaces CR LF with LF.
+   * @param text decoded as UTF-8, or with one character for each byte
    */
   public static String withUnixLines(String text) {
     String rest = text.startsWith("\ufeff") ? text.substring(1) : text;
@@ -117,8 +124,7 @@ public final class WrittenText {
   }
 
   /**
-   * Returns whether a text is a number in JSON, but in most cases the short hash of a commit or an
-   * image: {@code 6e12345}.
+   * Returns whether a text is a valid JSON number that is more likely the short hash of a commit or an image, such as {@code 6e12345}.
    */
   public static boolean isHash(String text) {
     return HASH.matcher(text).matches();

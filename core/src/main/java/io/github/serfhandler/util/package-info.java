@@ -1,4 +1,6 @@
-/** Small tools that several packages use: retry delays, threads, files, addresses, text. */
+/**
+ * Small utilities that several packages use: backoff, threads, files, addresses and text.
+ */
 @NullMarked
 package io.github.serfhandler.util;
 

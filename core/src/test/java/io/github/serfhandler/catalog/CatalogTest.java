@@ -65,7 +65,7 @@ class CatalogTest {
     assertThat(view.down("p", "web")).containsExactly(instance("a", "10.0.0.1", 1));
     assertThat(view.instances("p", "db")).hasSize(2);
     assertThat(view.down("p", "db")).isEmpty();
-    assertThat(view.services("p")).doesNotContainKey("x"); // Its only instance.
+    assertThat(view.services("p")).doesNotContainKey("x"); // The only instance of x is down.
     assertThat(view.down("p", "x")).hasSize(1);
   }
 

@@ -13,21 +13,18 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Which instances of the service web a node shows, in the situations of ordinary operation.
- *
- * <p>Each line has the second, the members, and the nodes whose instance is shown. Members:
- *
+ * Tests which instances of the service web a node shows in situations that occur in normal operation.
+ * <p>Each line has the time in seconds, the members, and the nodes whose instance is shown. Members are written as follows:
  * <pre>
  * a    alive with web                  a!   failed
- * a~   alive, has lost its tags        a-   left in order
+ * a~   alive, has lost its tags        a-   left gracefully
  * a*   alive, web is down              a=   alive with another service instead
  * a^   alive, web was removed
- * a@b  alive with web at b's address   a@b* the same, web is down
+ * a@b  alive with web at b's address   a@b* like a@b, but web is down
  * o8   eight other nodes               f2   two others that have failed
  * l3   three others that have left
  * </pre>
- *
- * <p>The node that looks is one of the others. It does not know nodes that a line leaves out.
+ * <p>The observing node is one of the others. It does not know the nodes that a line omits.
  */
 class MassLossGuardCasesTest {
   private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
@@ -318,7 +315,7 @@ class MassLossGuardCasesTest {
               Stream.of(column[2].strip().split(" "))
                   .filter(s -> !s.isEmpty())
                   .toArray(String[]::new));
-      // Another process continues, and a second look changes nothing.
+      // A new process that resumes from the saved state must get the same result.
       guard = new MassLossGuard(GuardSettings.DEFAULT, guard.state());
       assertThat(guard.pass(catalog, P, now).products())
           .as("again, %s: %s", situation, step)

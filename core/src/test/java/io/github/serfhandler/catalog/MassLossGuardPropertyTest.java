@@ -90,7 +90,7 @@ class MassLossGuardPropertyTest {
       Set<Place> held = held(view);
       assertThat(shown).containsAll(alive).containsAll(held);
       assertThat(shown).hasSize(alive.size() + held.size());
-      // A node that returns without its tags has some seconds more.
+      // A node that returns without its tags is held a few seconds longer.
       Instant oldest = now.minus(HOLD).minus(MassLossGuard.RESTART);
       assertThat(held)
           .allSatisfy(
@@ -102,7 +102,9 @@ class MassLossGuardPropertyTest {
     }
   }
 
-  /** A dead host, a restart and a removed tag are no reason to show anything but what is alive. */
+  /**
+   * A dead host, a restart or a removed tag alone must not make the guard show instances that are not alive.
+   */
   @Property(edgeCases = EdgeCasesMode.NONE)
   void showsWhatIsAliveWhileMostNodesAndAnInstanceOfEachServiceAre(
       @ForAll("histories") List<Step> history) {
@@ -124,7 +126,8 @@ class MassLossGuardPropertyTest {
           .filter(node -> node.status() == MemberStatus.ALIVE)
           .map(Node::name)
           .filter(node -> catalog.node(node).isEmpty())
-          .forEach(forgotten::add); // The Serf agent has restarted.
+          // Nodes vanish from the member list when the Serf agent restarts.
+          .forEach(forgotten::add);
       last = catalog;
       View shown = guard.pass(catalog, SUBSCRIPTION, now);
       assertThat(shown.retained()).allMatch(one -> forgotten.contains(one.instance().node()));
@@ -134,7 +137,9 @@ class MassLossGuardPropertyTest {
     }
   }
 
-  /** All but this node fail or are forgotten, in any order, whatever was before. */
+  /**
+   * After any history, all other nodes fail or are forgotten, in any order.
+   */
   @Property(edgeCases = EdgeCasesMode.NONE)
   void showsAllInstancesWhileThisNodeIsCutOff(
       @ForAll("histories") List<Step> history,
@@ -156,7 +161,7 @@ class MassLossGuardPropertyTest {
     long alive =
         members.stream().filter(member -> member.status() == MemberStatus.ALIVE).count() - 1;
     if (alive < 2 && !isRestarted) {
-      return; // The other one of two nodes is dead: that is no evidence.
+      return; // The failure of the only other node is no evidence of a network partition.
     }
     List<Member> lost = new ArrayList<>(members);
     for (int next : order) {

@@ -34,7 +34,9 @@ class MassLossGuardTest {
     }
   }
 
-  /** Sets the only service of nodes out of service. */
+  /**
+   * Gives each of these nodes a single service, which is marked as down.
+   */
   private void setDown(MemberStatus status, String... names) {
     for (String name : names) {
       members.put(name, Fixtures.member(name, addr(name), status, "svc=p/web:80", "down=p/web:80"));
@@ -155,7 +157,7 @@ class MassLossGuardTest {
     assertThat(web()).containsExactly("d");
     assertThat(guard.state().losses()).noneMatch(loss -> loss.service().equals("web"));
     set(MemberStatus.FAILED, "d");
-    assertThat(web()).containsExactly("a", "b", "c"); // All that is left is down.
+    assertThat(web()).containsExactly("a", "b", "c"); // All remaining instances are down.
     assertThat(view.retained()).noneMatch(one -> one.service().equals("web"));
   }
 
@@ -171,7 +173,8 @@ class MassLossGuardTest {
     assertThat(web()).containsExactly("a", "b", "c", "d");
     set(MemberStatus.ALIVE, "x");
     assertThat(web()).hasSize(4).contains("d", "x");
-    setDown(MemberStatus.ALIVE, "y"); // It also replaces one while it starts.
+    // A new instance replaces a held one even while it is still starting.
+    setDown(MemberStatus.ALIVE, "y");
     assertThat(web()).hasSize(3).doesNotContain("y");
     set(MemberStatus.ALIVE, "y");
     assertThat(web()).hasSize(4).contains("d", "x", "y");
@@ -481,7 +484,7 @@ class MassLossGuardTest {
       }
       smallest = Math.min(smallest, pass().size());
     }
-    // Two of three fail before most nodes have.
+    // Two of the three instances fail before the majority of the nodes has failed.
     assertThat(smallest).isPositive();
     assertThat(view.size()).isEqualTo(3);
     assertThat(view.retained()).hasSize(3);
@@ -566,7 +569,9 @@ class MassLossGuardTest {
     assertThat(web()).isEmpty();
   }
 
-  /** An older version did not count the nodes. */
+  /**
+   * The state that an older release saved has no node count.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void continuesWithTheStateOfAnOlderVersion(boolean isRestarted) {
@@ -591,7 +596,9 @@ class MassLossGuardTest {
     assertThat(web()).containsExactly("a", "b", "c");
   }
 
-  /** The older version held two of three instances, which is no evidence any more. */
+  /**
+   * The older release held two of three instances, a loss that does not trigger the current guard.
+   */
   @Test
   void keepsWhatAnOlderVersionHeldForTheRestOfItsTime() {
     set(MemberStatus.ALIVE, "a");
@@ -618,7 +625,9 @@ class MassLossGuardTest {
     assertThat(web()).containsExactly("a");
   }
 
-  /** Machines that are replaced again and again leave nothing behind. */
+  /**
+   * The guard's state must not grow when machines are replaced repeatedly.
+   */
   @Test
   void remembersOnlyWhatIsThere() {
     for (int i = 0; i < 20; i++) {

@@ -94,7 +94,9 @@ class NameRulesTest {
     }
   }
 
-  /** All nodes, and all versions, have to find the same. */
+  /**
+   * All nodes and all releases must derive the same name.
+   */
   @Test
   void theLegalNameStays() {
     assertThat(NameRules.legalFor("Web_1")).isEqualTo("Web_1");

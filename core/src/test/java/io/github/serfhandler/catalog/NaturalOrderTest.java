@@ -54,7 +54,7 @@ class NaturalOrderTest {
   void ordersLeadingZerosConsistently() {
     assertThat(ORDER.compare("a01b", "a1b")).isNegative();
     assertThat(ORDER.compare("a1b", "a01b")).isPositive();
-    // The number of zeros counts last: the text after the number decides first.
+    // Leading zeros only break ties: the text after the number is compared first.
     assertThat(ORDER.compare("a01c", "a1b")).isPositive();
     assertThat(ORDER.compare("0", "00")).isNegative();
   }

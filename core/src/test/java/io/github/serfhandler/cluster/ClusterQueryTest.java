@@ -35,7 +35,9 @@ class ClusterQueryTest {
     agent.close();
   }
 
-  /** Answers the next question, which ends without the others. */
+  /**
+   * Responds to the next query with these responses, and then ends it.
+   */
   private void answer(Map<String, String> answers) {
     agent.once(
         "query",
@@ -73,7 +75,9 @@ class ClusterQueryTest {
     assertThat(agent.requests("query")).hasSize(2);
   }
 
-  /** Serf's own time depends on its settings and the number of members, so it must set it. */
+  /**
+   * Serf's default timeout depends on its settings and the number of members, so the choice must be left to Serf.
+   */
   @Test
   void lastsAsLongAsSerfWaitsUnlessSomebodySaysOtherwise() {
     answer(Map.of());
@@ -91,7 +95,7 @@ class ClusterQueryTest {
     ClusterQuery mixed = fleet.notWaitingFor(Set.of("web2", "web3"));
     agent.once(
         "query",
-        exchange -> { // Serf never ends it.
+        exchange -> { // The agent never ends this query.
           exchange.reply();
           exchange.reply(Records.response("web2", "just installed".getBytes(UTF_8)));
           exchange.reply(Records.response("web1", "1".getBytes(UTF_8)));

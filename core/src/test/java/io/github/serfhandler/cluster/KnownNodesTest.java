@@ -27,7 +27,9 @@ class KnownNodesTest {
     look(false, others);
   }
 
-  /** As after a restart of the Serf agent. */
+  /**
+   * Updates the known nodes as if the Serf agent had restarted.
+   */
   private void lookAgain(Member... others) {
     look(true, others);
   }
@@ -54,7 +56,8 @@ class KnownNodesTest {
     look(node(2, ALIVE), node(3, ALIVE));
     assertThat(known).isSameAs(before);
     lookAgain(node(2, ALIVE));
-    assertThat(known.with(Map.of("web3", Port.OPEN)).apart(now)).isEmpty(); // It may still join.
+    // web3 may still rejoin.
+    assertThat(known.with(Map.of("web3", Port.OPEN)).apart(now)).isEmpty();
     pass(Duration.ofSeconds(5));
     assertThat(known.lost()).isEqualTo(Map.of("web3", "10.0.0.3:7946"));
     assertThat(known.toTry(now)).containsOnlyKeys("web3");
@@ -70,7 +73,7 @@ class KnownNodesTest {
     look(node(2, ALIVE), node(3, ALIVE));
     known = known.answering(List.of("web2", "web3"));
     look(member("web2", "10.0.0.2", ALIVE, "serf_handler=removed"), node(3, ALIVE));
-    look(node(2, ALIVE), node(3, ALIVE)); // Its Serf agent has restarted and forgotten the tag.
+    look(node(2, ALIVE), node(3, ALIVE)); // The Serf agent of web2 has restarted and lost the tag.
     assertThat(known.hasHandler("web2")).isFalse();
     assertThat(known.hasHandler("web3")).isTrue();
     known = known.answering(List.of("web2"));
@@ -86,7 +89,7 @@ class KnownNodesTest {
     assertThat(known.lost()).isEmpty();
     known = known.with(Map.of("web3", Port.OPEN));
     assertThat(known.apart(now)).containsOnlyKeys("web3");
-    lookAgain(node(2, ALIVE)); // Nobody knows that it left.
+    lookAgain(node(2, ALIVE)); // The restarted Serf agent does not know that web3 has left.
     assertThat(known.apart(now)).containsOnlyKeys("web3");
     assertThat(known.lost()).isEmpty();
     pass(Duration.ofDays(7));
@@ -101,7 +104,7 @@ class KnownNodesTest {
     look(node(2, ALIVE), node(3, FAILED));
     look(node(2, ALIVE));
     pass(Duration.ofSeconds(5));
-    assertThat(known.lost()).isEmpty(); // Somebody may have removed it.
+    assertThat(known.lost()).isEmpty(); // An operator may have removed the node.
     assertThat(known.toTry(now)).containsOnlyKeys("web3");
   }
 
@@ -142,9 +145,9 @@ class KnownNodesTest {
     known = known.next("a", Catalog.of(trials), true, now);
     known = known.next("a", Catalog.of(trials.subList(0, 1)), true, now);
     pass(Duration.ofSeconds(5));
-    assertThat(known.toTry(now)).isEmpty(); // Nobody has ever answered there.
+    assertThat(known.toTry(now)).isEmpty(); // serf-handler has never responded on b.
     assertThat(known.answering(List.of("b")).toTry(now)).containsOnlyKeys("b");
-    assertThat(known.lost()).isEmpty(); // It would be found if it existed.
+    assertThat(known.lost()).isEmpty(); // If b existed, a probe of its port would find it.
     assertThat(known.with(Map.of("b", Port.OPEN)).lost()).containsOnlyKeys("b");
   }
 

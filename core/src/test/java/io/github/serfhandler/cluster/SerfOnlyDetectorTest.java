@@ -40,7 +40,9 @@ class SerfOnlyDetectorTest implements SerfOnlyDetector.Memory {
           () -> clock.millis() * 1_000_000,
           new RecordingLog());
 
-  /** The question that each node answers. */
+  /**
+   * The name of the query that each node responds to.
+   */
   private final Map<String, String> answering = new ConcurrentHashMap<>();
 
   private final List<Member> members =
@@ -97,7 +99,9 @@ class SerfOnlyDetectorTest implements SerfOnlyDetector.Memory {
     return watch.plan();
   }
 
-  /** Lets the time pass until the next question, and has it asked; returns the seconds. */
+  /**
+   * Advances the clock to the next query and sends it. Returns the elapsed seconds.
+   */
   private long next() throws InterruptedException {
     long nanos = watch.step();
     if (nanos > 0) {
@@ -141,7 +145,7 @@ class SerfOnlyDetectorTest implements SerfOnlyDetector.Memory {
     assertThat(join()).isFalse();
     assertThat(next()).isBetween(5L, 10L);
     assertThat(serfOnly()).containsExactly("db1");
-    clock.advance(Duration.ofMinutes(3)); // The agent hangs.
+    clock.advance(Duration.ofMinutes(3)); // Simulates a hung daemon, whose findings expire.
     assertThat(serfOnly()).isEmpty();
   }
 

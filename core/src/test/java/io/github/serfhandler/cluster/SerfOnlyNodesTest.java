@@ -31,7 +31,9 @@ class SerfOnlyNodesTest {
   private final SerfClient client =
       SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
 
-  /** Only web1 has the tag; the serf-handler on old has answered it. */
+  /**
+   * Only web1 has the {@code record} tag. The node named old lacks it, but its serf-handler has responded to web1.
+   */
   private final Catalog members = cluster(PLAIN);
 
   private final KnownNodes known =
@@ -54,7 +56,9 @@ class SerfOnlyNodesTest {
     return Catalog.of(all);
   }
 
-  /** Returns what a command on a node without a resident agent finds. */
+  /**
+   * Returns the Serf-only nodes that a command finds on a node without a running daemon, given this response from web1.
+   */
   private Set<String> findWith(byte[] answer) {
     agent.on(
         "query",

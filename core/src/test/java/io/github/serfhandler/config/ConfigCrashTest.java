@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Ends the process between any two steps; the next process must complete the work. */
+/**
+ * Crashes the process between any two steps, and checks that the next process completes the work.
+ */
 @Tag("slow")
 class ConfigCrashTest {
   private static final class Crash extends Error {

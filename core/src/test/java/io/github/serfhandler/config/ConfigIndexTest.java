@@ -110,7 +110,7 @@ class ConfigIndexTest {
     ConfigIndex index = new ConfigIndex(store, later);
     assertThat(index.refresh(PRODUCTS).changes()).hasSize(2101);
     Files.writeString(file(), "hand");
-    // Each refresh looks at one half of them.
+    // Each refresh scans half of the keys.
     assertThat(text(index.refresh(PRODUCTS)) + text(index.refresh(PRODUCTS)))
         .isEqualTo("product1/security version 1 -> version 1 BROKEN");
   }
@@ -126,7 +126,9 @@ class ConfigIndexTest {
     assertThat(file()).hasBinaryContent(update(1, "a").fileBytes());
   }
 
-  /** As the comparison with other nodes and the API: one reads, both get every change once. */
+  /**
+   * Anti-entropy and the API share an index in this way: one of them reads the files, and both receive every change once.
+   */
   @Test
   void tellsAllPartsThatShareItOfEachChange() throws Exception {
     ConfigStore store = store(folder);
@@ -158,7 +160,9 @@ class ConfigIndexTest {
         .isEqualTo("product2/last - -> version 1");
   }
 
-  /** Another part has seen both changes, and the first one may have had effects. */
+  /**
+   * Another user of the index has seen both the edit and its reversal, and the edit may have had effects.
+   */
   @Test
   void tellsOfAnEditThatWasUndoneBeforeAPartHasSeenIt() throws Exception {
     ConfigStore store = store(folder);
@@ -194,7 +198,9 @@ class ConfigIndexTest {
         .isEqualTo(Optional.empty());
   }
 
-  /** Earlier versions kept more keys with the same memory. */
+  /**
+   * Earlier releases kept more keys with the same amount of memory.
+   */
   @Test
   void opensMoreKeysThanItHasMemoryForAndSaysSo() throws Exception {
     for (int i = 0; i < 6; i++) {

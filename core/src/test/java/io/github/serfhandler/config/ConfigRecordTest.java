@@ -29,7 +29,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The records beside the files: history, deletions, edited files and broken records. */
+/**
+ * Tests the history files of keys: past versions, deletions, edited configuration files and corrupt history files.
+ */
 class ConfigRecordTest {
   @TempDir Path folder;
 
@@ -118,7 +120,9 @@ class ConfigRecordTest {
     assertThat(mode(file())).isEqualTo("rw-r--r--");
   }
 
-  /** The program that reads it cannot do so any more otherwise. */
+  /**
+   * With a different mode or owner, the application could not read the recreated file.
+   */
   @Test
   void aFileThatReturnsHasTheModeAndOwnerAsBefore() throws Exception {
     ConfigStore store = store(folder, notices::add);
@@ -134,10 +138,11 @@ class ConfigRecordTest {
     store.apply(update(3, "a"), "test");
     assertThat(FileStore.access(file())).isEqualTo(access).startsWith("640 ");
     store.apply(deletion(4), "test");
-    store.apply(deletion(5), "test"); // There is no file that could say it.
+    store.apply(deletion(5), "test"); // There is no file to copy the mode and owner from.
     store.apply(update(6, "b"), "test");
     assertThat(FileStore.access(file())).isEqualTo(access);
-    Files.delete(file()); // As an editor does for a moment, or somebody to get it anew.
+    // An editor may remove the file briefly, or a user may delete it to have it rewritten.
+    Files.delete(file());
     assertThat(store.state(SECURITY).drift()).isEmpty();
     assertThat(FileStore.access(file())).isEqualTo(access);
 
@@ -149,7 +154,9 @@ class ConfigRecordTest {
     assertThat(FileStore.access(file())).isEqualTo(access.replace("640 ", "600 "));
   }
 
-  /** Files of the first format are readable for all, and programs of other users need new ones. */
+  /**
+   * Files of the first format are world-readable, and programs that run as other users must also be able to read new files.
+   */
   @Test
   void givesANewFileTheModeOfMostOthers() throws Exception {
     ConfigStore store = store(folder, notices::add);
@@ -163,7 +170,7 @@ class ConfigRecordTest {
     }
     store.apply(update(1, "x"), "test");
     assertThat(mode(file())).isEqualTo("rw-r--r--");
-    // Files that nobody published do not count, nor do those of other products.
+    // Unpublished files and the files of other products are ignored.
     for (String name : List.of("d", "e", "f", "g", "h")) {
       Path other = Files.createFile(folder.resolve("product1/" + name + ".json"));
       Files.setPosixFilePermissions(other, PosixFilePermissions.fromString("rw-rw-r--"));
@@ -174,7 +181,9 @@ class ConfigRecordTest {
     assertThat(mode(folder.resolve("product2/a.json"))).isEqualTo("rw-------");
   }
 
-  /** A job that publishes the same file every night must not push the others out. */
+  /**
+   * A job that publishes the same content every night must not evict the other versions from the history.
+   */
   @Test
   void keepsOneVersionOfEqualContents() throws Exception {
     store(folder).apply(update(1, "a"), "test");

@@ -171,8 +171,7 @@ class ConfigRendererTest {
   }
 
   /**
-   * Deletes the key or leaves the product. The copy must be removed together with
-   * conf/shop/db.json.
+   * The rendered copy must be removed together with conf/shop/db.json when the key is deleted or the node leaves the product.
    */
   @Test
   void removesItsFileWithTheKey() throws Exception {
@@ -220,7 +219,9 @@ class ConfigRendererTest {
     assertThat(copy).exists();
   }
 
-  /** A container sees only the file that was mounted into it, and not one with the same name. */
+  /**
+   * A container sees only the inode that was mounted into it, not a new file with the same name.
+   */
   @Test
   void emptiesItsFileWithTheKeyIfTheFileMustKeepItsInode() throws Exception {
     List<String> notices = new ArrayList<>();

@@ -48,7 +48,7 @@ class ConfigStoreCrashIT {
   }
 
   /**
-   * A started process that waits for its turn. Each has its own key in addition to the common ones.
+   * Returns an already started process that is waiting to begin. Each process updates its own key in addition to the shared keys.
    */
   private Process next() throws IOException {
     while (waiting.size() < WARM && begun < KILLS) {
@@ -91,7 +91,9 @@ class ConfigStoreCrashIT {
         .hasSizeLessThanOrEqualTo(KILLS * (ConfigProbe.KEYS.size() + 1));
   }
 
-  /** Checks as any reader would: files are complete and not older than before. */
+  /**
+   * Checks what an application would read: every file is complete and its version never decreases.
+   */
   private void look(String own) throws IOException {
     for (String key : List.of("a", "b", "c", own)) {
       byte[] bytes;
@@ -108,8 +110,7 @@ class ConfigStoreCrashIT {
   }
 
   /**
-   * Checks as at the next start: each file matches its record, and no version that was read before
-   * is lost.
+   * Opens the store as a restart would, and checks that each file matches its history file and that no version seen earlier is lost.
    */
   private void recover(String own, List<String> notices) throws Exception {
     ConfigStore store = Updates.store(folder, notices::add);

@@ -19,7 +19,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Several processes use one directory, like a resident agent and single commands. */
+/**
+ * Tests several processes that share one directory, as the daemon and one-shot commands do.
+ */
 class ConfigStoreIT {
   private static final int NEWEST = 400;
 

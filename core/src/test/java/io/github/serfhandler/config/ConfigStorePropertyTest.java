@@ -36,7 +36,7 @@ class ConfigStorePropertyTest {
     try {
       for (Path node : List.of(root.resolve("a"), root.resolve("b"))) {
         List<String> notices = new ArrayList<>();
-        // A short-lived process and a resident one, with one directory.
+        // Simulates a short-lived process and the daemon, which share one directory.
         ConfigStore[] stores = {store(node, notices), store(node, notices)};
         List<Update> pending = new ArrayList<>(updates);
         for (int i = random.nextInt(4); i > 0; i--) {
@@ -99,7 +99,9 @@ class ConfigStorePropertyTest {
         .containsEntry(key.name(), new KeyState(Optional.of(found.get(0)), Optional.empty()));
   }
 
-  /** Changes a file by hand, after an update has created the key's record. */
+  /**
+   * Simulates a manual change to the file of a key, provided that the key already has a history file.
+   */
   private static void tamper(Path node, String key, Random random) throws IOException {
     Path record = node.resolve(".serf-handler/config/product1").resolve(key + ".record");
     if (!Files.exists(record)) {

@@ -107,7 +107,9 @@ class ConfigStoreTest {
         .isEqualTo(first.content().orElseThrow().compact());
   }
 
-  /** Nodes of earlier versions pass on the sorted form. */
+  /**
+   * Nodes that run earlier releases forward an update with its JSON fields sorted.
+   */
   @Test
   void allNodesKeepTheSameOrderOfAVersion() throws Exception {
     List<Update> orders =
@@ -126,7 +128,9 @@ class ConfigStoreTest {
     assertThat(files).hasSize(1).doesNotContain(sorted);
   }
 
-  /** The signature does not cover the order, so any member could change it. */
+  /**
+   * The signature does not cover the order of the JSON fields, so any cluster member could change the order.
+   */
   @Test
   void signedMembersAreSorted() throws Exception {
     Update signed = routes(1, "b", "a").withSignature("x".repeat(86));
@@ -142,7 +146,7 @@ class ConfigStoreTest {
     store.apply(routes(1, "c", "a", "b"), "test");
     Files.write(file(), routes(1, "b", "a", "c").fileBytes());
     assertThat(store.state(Updates.SECURITY).drift()).contains(ConfigStore.Drift.EDITED);
-    // What an earlier version has published can have been written in another order by hand.
+    // If an earlier release published the version, a hand-written file may have a different field order.
     store.apply(routes(2, "a", "b", "c"), "test");
     Files.write(file(), routes(2, "b", "a", "c").fileBytes());
     assertThat(store.state(Updates.SECURITY).drift()).isEmpty();
@@ -413,7 +417,9 @@ class ConfigStoreTest {
     return Update.ofFile(Updates.SECURITY, Files.readAllBytes(file()));
   }
 
-  /** Without trusted keys, any member can take the last numbers of a key. */
+  /**
+   * Without trusted keys, any cluster member can use up the highest version numbers of a key.
+   */
   @Test
   void forgetsOnlyUnsignedVersionsThatLeaveNoRoom() throws Exception {
     ConfigStore store = store(folder);

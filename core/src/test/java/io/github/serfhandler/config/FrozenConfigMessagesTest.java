@@ -29,7 +29,9 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Reads and writes the configuration messages of released nodes. */
+/**
+ * Tests reading and writing of the configuration messages that were captured from released nodes.
+ */
 class FrozenConfigMessagesTest {
   private static final Key DB = new Key("shop", "db");
 

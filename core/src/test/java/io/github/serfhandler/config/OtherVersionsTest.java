@@ -17,11 +17,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests what happens to configuration that other versions of serf-handler have stored. */
+/**
+ * Tests how the store handles configuration that other releases of serf-handler have written.
+ */
 class OtherVersionsTest {
   private static final Key KEY = new Key("shop", "db");
 
-  /** As commit 67d2ff01 writes it: version 2, signed, and version 1. */
+  /**
+   * A history file as commit 67d2ff01 writes it, with a signed version 2 and an unsigned version 1.
+   */
   private static final String RECORD =
       """
       {"format":1,"versions":[{"bytes":12,"origin":"event, signed by ops","sha256":"%s",\
@@ -33,7 +37,9 @@ class OtherVersionsTest {
       """
           .formatted(version(2, "b").version().sha256(), version(1, "a").version().sha256());
 
-  /** A deletion at version 2. */
+  /**
+   * A history file with a signed deletion at version 2.
+   */
   private static final String DELETED =
       """
       {"format":1,"versions":[{"bytes":0,"deleted":true,"origin":"event, signed by ops",\
@@ -113,7 +119,7 @@ class OtherVersionsTest {
 
   @Test
   void keepsARecordAsideIfTheKeyHasChangedSince() throws Exception {
-    // Its file was removed, has a newer version, or was published.
+    // Three cases: the key's file was removed, the file has a newer version, or the key was published again.
     Files.writeString(broken, RECORD);
     assertThat(store().states("shop")).isEmpty();
     assertThat(file).doesNotExist();
@@ -160,7 +166,9 @@ class OtherVersionsTest {
     assertThat(notices).singleElement().asString().contains("until you update this one");
   }
 
-  /** Signatures of the first format could come from another fleet that trusts the same key. */
+  /**
+   * A signature in the first format could come from another cluster that trusts the same key.
+   */
   @Test
   void keepsWhatIsSignedWithoutAFleetButTakesNothingNewOnceTheFleetHasAName() throws Exception {
     SigningKey.Pair pair = SigningKey.generate("ops");
@@ -179,7 +187,7 @@ class OtherVersionsTest {
     }
     assertThat(store().products()).containsExactly("shop");
     assertThat(store().states("shop")).containsOnlyKeys("db");
-    // So a store that this node follows publishes it once more.
+    // The key is not reported as accepted, so that a source that this node watches publishes it again.
     assertThat(named.isAccepted(KEY)).isFalse();
     assertThat(unnamed.isAccepted(KEY)).isTrue();
   }

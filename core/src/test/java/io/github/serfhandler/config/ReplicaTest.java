@@ -55,7 +55,9 @@ public class ReplicaTest implements Replica.Listener {
     changes.add("rejected " + version.number() + ": " + reason);
   }
 
-  /** Wants changes in turns. */
+  /**
+   * A validator that accepts every update and requires rolling updates for keys named {@code db}.
+   */
   public static final UpdateValidator ROLLING =
       new UpdateValidator() {
         @Override

@@ -27,7 +27,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A version that a node uses before it is published. */
+/**
+ * Tests staged versions, which a node uses before they are published.
+ */
 class StagingTest {
   @TempDir Path folder;
 
@@ -72,7 +74,9 @@ class StagingTest {
     assertThat(notices).isEmpty();
   }
 
-  /** Otherwise they would change once more when it is published. */
+  /**
+   * Rendered files must use the field order of the staged version. Otherwise they would change again when the version is published.
+   */
   @Test
   void renderedFilesHaveItsOrder() throws Exception {
     store.apply(update(1, "a"), "event");
@@ -104,7 +108,7 @@ class StagingTest {
     assertThat(store.apply(update(2, "c"), "event").result()).isEqualTo(Result.APPLIED);
     assertShows(update(2, "c"));
     lend(update(3, "d"));
-    // The content of the record, but not of the file.
+    // This content equals that in the history file, but differs from the staged file.
     assertThat(store.apply(update(4, "c"), "event").result()).isEqualTo(Result.APPLIED);
     assertShows(update(4, "c"));
     assertThat(notices).isEmpty();
@@ -124,7 +128,9 @@ class StagingTest {
     assertThat(notices).isEmpty();
   }
 
-  /** Who then types "config rollback" does not mean the version before the published one. */
+  /**
+   * A user who runs "config rollback" just after a staged version was rolled back does not mean the version before the published one.
+   */
   @Test
   void theNodeSaysForSomeMinutesThatItWasGivenBack() throws Exception {
     store.apply(update(1, "a"), "event");
@@ -225,7 +231,9 @@ class StagingTest {
     assertThat(changes).containsExactly(1L, 2L, 1L, 3L);
   }
 
-  /** Cannot write files of keys while the disk is full. */
+  /**
+   * Fails to write the files of keys while {@code isFull} is set.
+   */
   private static final class FullDisk extends ConfigFiles {
     private boolean isFull;
 
@@ -277,7 +285,9 @@ class StagingTest {
     private static final long serialVersionUID = 1;
   }
 
-  /** Executes only a limited number of steps. */
+  /**
+   * Simulates a crash after a given number of writes.
+   */
   private static final class Limited extends ConfigFiles {
     private int left;
 
@@ -309,7 +319,9 @@ class StagingTest {
     void in(ConfigStore store) throws InterruptedException;
   }
 
-  /** Ends the process before each step; returns the state that the next one finds. */
+  /**
+   * Simulates a crash before each write of {@code work}, and returns the version that the next process finds in each case.
+   */
   private List<Optional<Version>> crash(boolean isLent, Work work)
       throws IOException, InterruptedException {
     List<Optional<Version>> shown = new ArrayList<>();
@@ -327,7 +339,7 @@ class StagingTest {
         work.in(store);
       } catch (Crash e) {
         ConfigStore next = store(directory, notices::add);
-        assertThat(next.lent()).isNotNull(); // As the agent does at its start.
+        assertThat(next.lent()).isNotNull(); // The daemon makes the same call at startup.
         shown.add(next.state(SECURITY).shown());
         Version version = shown.get(steps).orElseThrow();
         assertThat(SECURITY.file(directory))

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests who may publish. */
+/**
+ * Tests which signatures a node accepts on updates.
+ */
 class TrustTest {
   private static final SigningKey.Pair ALICE = SigningKey.generate("alice");
   private static final SigningKey.Pair BOB = SigningKey.generate("bob");
@@ -49,7 +51,9 @@ class TrustTest {
         .contains("alice");
   }
 
-  /** Nodes trust both keys while the publisher changes its key. */
+  /**
+   * Nodes trust both keys while the publisher rotates its signing key.
+   */
   @Test
   void replacesAKeyWithoutRejectingUpdates() {
     Trust before = Trust.of(List.of(ALICE.publicKey()));
@@ -100,7 +104,7 @@ class TrustTest {
     List<PublicKey> keys = List.of(ALICE.publicKey());
     Trust named = Trust.of(keys, FleetIdentity.of("production"));
     Trust remembering = Trust.of(keys, FleetIdentity.remembered(folder, store));
-    // The same state as after a restart.
+    // A new instance has the same state as after a restart.
     Trust restarted = Trust.of(keys, FleetIdentity.remembered(folder, store));
     for (Trust trust : List.of(named, remembering, restarted)) {
       assertThat(check(trust, first)).contains("alice");
@@ -109,14 +113,16 @@ class TrustTest {
           .hasMessageContaining("signed for another fleet");
       assertThat(trust.fleet()).isEqualTo(FleetIdentity.of("production").known());
     }
-    // The user name is signed too.
+    // The signature also covers the cluster ID.
     String signature = staging.signature().orElseThrow();
     String forged = FleetIdentity.of("production").known().orElseThrow() + signature.substring(8);
     assertThatThrownBy(() -> check(named, staging.withSignature(forged)))
         .hasMessageContaining("not signed by a key");
   }
 
-  /** Made by commit 67d2ff01, with the private key of this public one. */
+  /**
+   * The signatures were made by commit 67d2ff01 with the private key that matches the public key in this test.
+   */
   @Test
   void acceptsSignaturesOfTheFirstFormatUnlessTheFleetHasAName(@TempDir Path folder) {
     List<PublicKey> ops =
@@ -137,7 +143,7 @@ class TrustTest {
       assertThat(check(Trust.of(ops), update)).contains("ops");
       assertThat(check(Trust.of(ops, remembered), update)).contains("ops");
       assertThat(check(Trust.of(ops, knowsItsFleet), update)).contains("ops");
-      // It could come from any fleet that trusts the key.
+      // The update could come from any cluster that trusts the key.
       assertThatThrownBy(() -> check(Trust.of(ops, FleetIdentity.of("production")), update))
           .isInstanceOf(RejectedException.class)
           .hasMessageContaining("signed without a fleet");
@@ -153,7 +159,7 @@ class TrustTest {
     Update update = SigningKey.parse(ALICE.text()).withoutFleet().sign(update(1, "x"));
     assertThat(update.signature().orElseThrow()).hasSize(86);
     assertThat(check(TRUST, update)).contains("alice");
-    // A fleet cannot be added to it, nor removed from another one.
+    // A cluster ID can neither be added to a signature of the first format nor removed from a signature that has one.
     String fleet = FleetIdentity.of("production").known().orElseThrow();
     Update named = update.withSignature(fleet + update.signature().orElseThrow());
     assertThatThrownBy(() -> check(TRUST, named)).hasMessageContaining("not signed by a key");

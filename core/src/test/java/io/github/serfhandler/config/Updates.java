@@ -10,9 +10,13 @@ import java.time.ZoneOffset;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
 
-/** Common values for configuration tests. */
+/**
+ * Shared fixtures for configuration tests.
+ */
 final class Updates {
-  /** The time in records. */
+  /**
+   * The timestamp that {@link #CLOCK} puts into history files.
+   */
   static final String TIME = "2026-11-25T08:30:00Z";
 
   static final Clock CLOCK = Clock.fixed(Instant.parse(TIME), ZoneOffset.UTC);
@@ -35,7 +39,9 @@ final class Updates {
     return Update.ofDeletion(SECURITY, version);
   }
 
-  /** Creates a store that expects no notice. */
+  /**
+   * Creates a store that fails the test if it reports a notice.
+   */
   static ConfigStore store(Path confDir) {
     return store(confDir, Updates::none);
   }
@@ -52,7 +58,9 @@ final class Updates {
     return store(configFiles(confDir), Duration.ofMillis(20), 1000);
   }
 
-  /** Creates a store for processes that compete for the lock: it may be free only now and then. */
+  /**
+   * Creates a store with a long lock timeout, for processes that compete for the lock and may rarely find it free.
+   */
   static ConfigStore patient(Path confDir) {
     return store(configFiles(confDir), Duration.ofMinutes(5), 1000);
   }

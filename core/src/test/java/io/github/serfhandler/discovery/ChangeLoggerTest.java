@@ -82,7 +82,9 @@ class ChangeLoggerTest {
     logger.passed(discovery.pass("node1", List.of(members)));
   }
 
-  /** Reads a value of the state file. */
+  /**
+   * Returns a JSON field of the status file.
+   */
   private String status(String key) {
     try {
       byte[] json = Files.readAllBytes(folder.resolve(".serf-handler/status.json"));

@@ -125,7 +125,9 @@ class DiscoveryTest {
     assertThat(warnings).isEmpty();
   }
 
-  /** Clients of the API and DNS do not wait for the disk. */
+  /**
+   * API and DNS clients must not wait for disk writes.
+   */
   @Test
   void showsTheSnapshotBeforeTheFilesAreWritten() {
     List<Boolean> written = new ArrayList<>();
@@ -247,7 +249,9 @@ class DiscoveryTest {
     assertThat(text("services.json")).doesNotContain("node2").doesNotContain("node3");
   }
 
-  /** The file of the guard has no metadata, and lost tags have none either. */
+  /**
+   * Instances that are restored from the guard's state file, or after a node lost its tags, carry no metadata of their own.
+   */
   @Test
   void showsWhatWasRegisteredOfInstancesThatNoTagsDescribe() {
     InstanceMetadata metadata =
@@ -302,15 +306,18 @@ class DiscoveryTest {
     discovery.pass("node1", Catalog.of(List.of(SELF, other)), List.of());
     assertThat(text("services.json")).isEqualTo(before);
 
-    lost.clear(); // Somebody deregisters the service.
+    lost.clear(); // A user deregisters the service.
     discovery.pass("node1", Catalog.of(List.of(started, other)), List.of());
     assertThat(text("services.json")).contains("node2").doesNotContain("node1");
     discovery.pass("node1", Catalog.of(List.of(SELF)), List.of());
     discovery.pass("node1", Catalog.of(List.of(started)), List.of());
-    assertThat(text("services.json")).doesNotContain("node1"); // Also the last one, at once.
+    // Even the last instance is removed immediately.
+    assertThat(text("services.json")).doesNotContain("node1");
   }
 
-  /** Nobody would end a hold of some seconds. */
+  /**
+   * A short-lived process cannot retain the instance for a few seconds, because nothing would remove it afterwards.
+   */
   @Test
   void removesTheLastInstanceAtOnceInAProcessThatEnds() throws IOException {
     Member self = Fixtures.member("node1", "10.0.0.1", MemberStatus.ALIVE, "products=p1");
@@ -403,7 +410,7 @@ class DiscoveryTest {
     discovery.pass("node1", List.of(SELF, other, crm));
     String all = text("services.json");
     assertThat(all).contains("\"crm\"", "\"hr\"", "\"p1\"", "\"p2\"");
-    // An agent that has just restarted knows only itself.
+    // A Serf agent that has just restarted knows only itself.
     discovery.pass("node1", List.of(SELF));
     assertThat(text("services.json")).isEqualTo(all);
     clock.advance(GuardSettings.DEFAULT.hold());
@@ -454,7 +461,7 @@ class DiscoveryTest {
     Member auth = Fixtures.member("node3", MemberStatus.ALIVE, "products=auth");
     assertThat(defaultProduct(all, self, shop)).contains("shop");
     assertThat(defaultProduct(all, self, shop, auth)).contains("shop");
-    assertThat(defaultProduct(all, self)).contains("shop"); // The agent has just restarted.
+    assertThat(defaultProduct(all, self)).contains("shop"); // The Serf agent has just restarted.
     assertThat(defaultProduct(all, self, auth)).contains("auth");
     assertThat(defaultProduct(all, self, shop, auth)).contains("shop");
 
@@ -535,7 +542,7 @@ class DiscoveryTest {
       PassResult result = discovery.pass("node1", List.of(SELF));
       assertThat(result.view().retained()).hasSize(2);
       assertThat(text("nginx_upstreams.conf")).isEqualTo(before);
-      discovery = nginx(); // After a reboot.
+      discovery = nginx(); // Simulate a reboot.
     }
   }
 }

@@ -46,7 +46,9 @@ class MembershipPollerTest {
   private final RecordedEvents events = new RecordedEvents();
   private MembershipPoller follower;
 
-  /** Records the events of a follower in order. */
+  /**
+   * Records the listener calls of a {@code MembershipPoller} in order.
+   */
   private static final class RecordedEvents implements SnapshotListener {
     final List<String> lines = new ArrayList<>();
     final List<PassResult> passes = new ArrayList<>();
@@ -113,7 +115,9 @@ class MembershipPollerTest {
     return Fixtures.member(name, status, "svc=p/web:" + port);
   }
 
-  /** Steps until the next full read and returns the time it took. */
+  /**
+   * Steps the poller until it next reads the member list, and returns the elapsed time.
+   */
   private Duration untilNextReading() {
     Instant from = clock.instant();
     int before = agent.readings;
@@ -145,7 +149,9 @@ class MembershipPollerTest {
     assertThat(events.passes).hasSize(1);
   }
 
-  /** As for new weights, which are in no tag. */
+  /**
+   * A refresh is needed for new weights, for example, because they are not stored in tags.
+   */
   @Test
   void updatesTheFilesWithoutAChangeOfTheMembersWhenToldSo() {
     follower.step();
@@ -178,7 +184,7 @@ class MembershipPollerTest {
       agent.changed(SELF, web("node2", MemberStatus.ALIVE, ++changes));
       clock.advance(follower.step());
     }
-    // Each takes 60 ms, and the first ones do not wait.
+    // Each read takes 60 ms, and the first reads are not delayed.
     assertThat(agent.readings).isBetween(250, 260);
   }
 
@@ -273,7 +279,9 @@ class MembershipPollerTest {
     assertThat(untilNextReading()).isEqualTo(Duration.ofMillis(2005));
   }
 
-  /** Reads without changes, enough for an estimate of the cost. */
+  /**
+   * Sets the cost of a read, and lets the poller read an unchanged member list often enough to estimate that cost.
+   */
   private void paysEachTime(Duration cost) {
     agent.cost(cost);
     for (int i = 0; i < 16; i++) {

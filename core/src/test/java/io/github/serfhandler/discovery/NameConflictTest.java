@@ -49,7 +49,9 @@ class NameConflictTest {
     }
   }
 
-  /** The log of the other machine says it as well, but nobody looks there. */
+  /**
+   * The conflict also appears in the log of the other machine, but operators do not look there.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void namesMachinesThatOthersHaveClonedUntilTheyAreRenamedOrOff(boolean isRenamed) {
@@ -60,11 +62,11 @@ class NameConflictTest {
         NameConflict conflict = new NameConflict(client, now::get)) {
       conflict.reached();
       FakeStream log = agent.awaitStream("monitor");
-      log.send(Records.log(line("yesterday"))); // The agent repeats its last lines.
+      log.send(Records.log(line("yesterday"))); // The Serf agent replays its most recent log lines.
       for (int i = 0; i < 3; i++) {
         log.send(Records.log(line("moved").replace("Old state: 0", "Old state: 2")));
         log.send(Records.log(line("web1")));
-        // All lines before this one were read, too.
+        // Once the next line has been processed, all earlier lines have been too.
         String address = "10.0.1." + i;
         log.send(Records.log(line("fake").replace("10.0.0.2", address)));
         await().until(() -> conflict.reason().contains(address));
@@ -89,7 +91,7 @@ class NameConflictTest {
       if (isRenamed) {
         conflict.passed(pass("web4", "10.0.0.2"));
       } else {
-        now.addAndGet(5_000_000_000L); // Two attempts are missing.
+        now.addAndGet(5_000_000_000L); // Two of the clone's attempts are overdue.
       }
       assertThat(conflict.problems()).isEmpty();
     }

@@ -16,7 +16,9 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class NodeDistancesTest {
-  /** Returns coordinates on a line, in milliseconds from its start. */
+  /**
+   * A fake source of network coordinates that places nodes on a line. Positions are in milliseconds.
+   */
   private static final class Line {
     final Map<String, Double> millis = new HashMap<>();
     final List<String> asked = new ArrayList<>();

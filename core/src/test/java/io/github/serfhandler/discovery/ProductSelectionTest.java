@@ -17,7 +17,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ProductSelectionTest {
 
-  /** Lists of products have colons between the names; the first one is the default product. */
+  /**
+   * In the table, product names are separated by colons, and the first one is the default product.
+   */
   @ParameterizedTest
   @CsvSource(
       textBlock =

@@ -8,7 +8,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CauseTest {
-  /** What the programs print, with {@code |} between the lines. */
+  /**
+   * The first column is the output of a program, with {@code |} as the line separator.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = '>',

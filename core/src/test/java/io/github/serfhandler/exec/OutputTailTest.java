@@ -49,7 +49,9 @@ class OutputTailTest {
         .containsExactly("a link");
   }
 
-  /** As on a terminal, where the next state of a progress bar replaces the last one. */
+  /**
+   * A carriage return overwrites the line, as it does for a progress bar on a terminal.
+   */
   @Test
   void showsNoProgress() {
     String curl =

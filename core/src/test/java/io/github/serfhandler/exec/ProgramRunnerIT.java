@@ -23,7 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 class ProgramRunnerIT {
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  /** Enough to start a script on a slow machine. */
+  /**
+   * A timeout that is long enough for a script to start on a slow machine.
+   */
   private static final Duration TO_BEGIN = Duration.ofSeconds(5);
 
   @TempDir Path folder;
@@ -65,7 +67,9 @@ class ProgramRunnerIT {
     }
   }
 
-  /** As in a container with a read-only file system. */
+  /**
+   * No temporary file can be created in a container with a read-only file system, for example.
+   */
   @Test
   void runsAProgramWithoutAPlaceForItsOutput() throws Exception {
     String before = System.getProperty("java.io.tmpdir");

@@ -54,7 +54,7 @@ class FileStoreCrashIT {
     }
     assertComplete(file);
 
-    // The next writer continues; a later one also deletes the remaining temporary files.
+    // The next write succeeds. A writer that runs late enough also deletes the leftover temporary files.
     Clock later = Clock.offset(Clock.systemUTC(), TempFiles.STALE.plus(Duration.ofMinutes(1)));
     new FileStore(later, notice -> {}).write(file, new byte[] {'z'});
     assertThat(file).hasContent("z");

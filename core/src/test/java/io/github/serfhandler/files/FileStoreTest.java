@@ -151,7 +151,7 @@ class FileStoreTest {
     assertThatThrownBy(() -> store.readStart(file, 9)).hasMessageContaining("pipe");
     assertThatThrownBy(() -> Directories.open(file, "rw-------", Set.of(StandardOpenOption.WRITE)))
         .hasMessageContaining("pipe");
-    // If it replaced a file after reading its attributes.
+    // Covers a pipe that replaces the file after its attributes were read.
     assertThatThrownBy(
             () ->
                 Directories.openWithTimeout(

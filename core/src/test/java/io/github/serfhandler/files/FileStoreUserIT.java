@@ -202,14 +202,17 @@ class FileStoreUserIT {
     Path home = homeOfOther();
     Path real = Files.createDirectory(home.resolve("d"));
     Files.delete(real);
-    Files.createSymbolicLink(real, folder); // After the path was resolved.
+    // The directory was replaced after the path had been resolved.
+    Files.createSymbolicLink(real, folder);
     assertThatThrownBy(() -> PrivateDirectory.in(new SafePath(real, true)).close())
         .isInstanceOf(IOException.class)
         .hasMessageContaining("another user replaced");
     assertThat(folder).isDirectoryNotContaining("glob:**/.serf-handler-*");
   }
 
-  /** The service would keep the mode that the umask of an administrator gave them. */
+  /**
+   * Otherwise the service would keep the mode that an administrator's umask gave to the files that root created.
+   */
   @Test
   void filesOfRootAreAsOpenAsTheDirectoryOfAnotherUser() throws IOException {
     Path home = Files.createDirectory(folder.resolve("home"));

@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Renders the text in a snapshot and counts the calls. */
+/**
+ * A renderer that writes the node name of a snapshot as the file content and counts its calls.
+ */
 public final class TextRenderer implements Renderer {
   public int rendered;
   public boolean stale;
@@ -24,7 +26,9 @@ public final class TextRenderer implements Renderer {
     this(Set.of());
   }
 
-  /** Creates one that shows this published configuration, too. */
+  /**
+   * Creates a renderer that declares a dependency on the given configuration keys.
+   */
   public TextRenderer(Set<String> configuration) {
     this.configuration = configuration;
   }

@@ -34,7 +34,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how messages about configuration are handled. */
+/**
+ * Tests how {@code ConfigHandler} handles configuration events and queries.
+ */
 class ConfigMessagesTest {
   private static final SigningKey.Pair ALICE = SigningKey.generate("alice");
 
@@ -174,7 +176,9 @@ class ConfigMessagesTest {
         .isEqualTo("ok\npending: the reload failed");
   }
 
-  /** A command that waits for the node gives it time then, and does not advise a rollback. */
+  /**
+   * If a restart is only slow, a command that waits for the node keeps waiting and does not suggest a rollback.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void tellsARestartThatTakesItsTimeFromAFailure(boolean hasFailed) {

@@ -133,7 +133,7 @@ class ConsumerHandlerTest {
   void theNextProcessRetriesAFailedReload() throws Exception {
     reloadFails = true;
     pass(ONE, WRITTEN);
-    Thread.currentThread().interrupt(); // As a call that takes too long can leave it.
+    Thread.currentThread().interrupt(); // A call that times out can leave the interrupt flag set.
     assertThatThrownBy(this::event).hasMessage("reload");
     assertThat(Thread.interrupted()).isTrue();
     pass(ONE, List.of());
@@ -160,7 +160,9 @@ class ConsumerHandlerTest {
     assertThatThrownBy(this::event).hasMessage(first.getMessage());
   }
 
-  /** Simulates the error of the store for a directory in place of a file. */
+  /**
+   * Returns the exception that the store throws when a directory is in place of the file.
+   */
   private StoreException failureAt(String name) {
     Path directory = temp.resolve(name);
     assertThat(directory.toFile().mkdir()).isTrue();

@@ -21,7 +21,9 @@ class HandlerCallTest {
 
   private final StubNode node = new StubNode("web");
 
-  /** The action of a handler. */
+  /**
+   * The body of a test handler.
+   */
   private interface Body {
     @Nullable Payload handle() throws Throwable;
   }

@@ -64,7 +64,7 @@ class MessagesTest {
   }
 
   @Test
-  @SuppressWarnings("NullAway") // No failure.
+  @SuppressWarnings("NullAway") // The test passes null for a call without a failure.
   void describesTheResultOfACall() {
     assertThat(result(Outcome.HANDLED, null)).isEqualTo("WebHandler handled in 12 ms");
     assertThat(result(Outcome.FAILED, new HandlerException("no disk")))

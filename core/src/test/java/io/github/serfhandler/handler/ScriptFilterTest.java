@@ -15,7 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ScriptFilterTest {
-  /** Columns: filter, name of the event, whether the script gets the user event, and the query. */
+  /**
+   * The columns are the filter, the event name, whether the script gets the user event, and whether it gets the query.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -36,7 +38,9 @@ class ScriptFilterTest {
     assertThat(script.wants(new QueryEvent(1, 1, 1, name, Payload.EMPTY))).isEqualTo(query);
   }
 
-  /** They change with each instance, and are no configuration for programs. */
+  /**
+   * Instance metadata changes with every instance and is not application configuration.
+   */
   @Test
   void metadataOfInstancesMatchOnlyTheNameOfTheEvent() {
     Key key = NodeMetadata.key("shop", "web1", "web");

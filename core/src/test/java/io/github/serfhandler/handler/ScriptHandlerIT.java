@@ -31,7 +31,7 @@ class ScriptHandlerIT {
   void answersAQueryWithTheWholeOutput() throws Exception {
     Payload answer = run("echo out; echo err >&2; cat", Events.query("load", "in"));
     assertThat(answer).isEqualTo(Payload.ofText("out\nerr\nin\n"));
-    assertThat(node.logged).isEmpty(); // It may be secret.
+    assertThat(node.logged).isEmpty(); // The response is not logged, because it may be secret.
   }
 
   @Test

@@ -111,8 +111,7 @@ class ScriptInputTest {
   }
 
   /**
-   * As {@code sanitizeTagRegexp} after {@code strings.ToUpper}, which converts each character
-   * separately.
+   * Serf applies {@code sanitizeTagRegexp} after {@code strings.ToUpper}, which converts each character separately.
    */
   @Property
   void namesTagVariablesAsSerfDoes(@ForAll("names") String tag) {

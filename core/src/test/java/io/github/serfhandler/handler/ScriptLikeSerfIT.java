@@ -34,8 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs one line of {@code event_handlers} with a real agent and with {@link ScriptHandler} for the
- * same event. Arguments, environment and standard input must be identical.
+ * Runs the same {@code event_handlers} line for the same event in a real Serf agent and in {@link ScriptHandler}. Arguments, environment and standard input must be identical.
  */
 class ScriptLikeSerfIT {
   private static final Duration LONG = Duration.ofSeconds(60);
@@ -58,7 +57,9 @@ class ScriptLikeSerfIT {
   private static SerfClient client;
   private static EventStream events;
 
-  /** The parent process distinguishes the two runs, so that the line itself is the same. */
+  /**
+   * The script tells the two runs apart by the name of its parent process, so that both can use the same line.
+   */
   @BeforeAll
   static void startAgentWithARecordingScript() throws IOException {
     Files.createDirectories(folder.resolve("serf"));
@@ -80,7 +81,9 @@ class ScriptLikeSerfIT {
     events = client.stream(EventFilter.all());
   }
 
-  /** The stream stays open until here, because closing it can crash an agent. */
+  /**
+   * The stream stays open until all tests have run, because closing it can crash a Serf agent.
+   */
   @AfterAll
   static void closeClient() {
     client.close();
@@ -116,7 +119,7 @@ class ScriptLikeSerfIT {
             .query(
                 QueryRequest.builder("load")
                     .payload(Payload.ofText("all\n"))
-                    // The agent of another test has no handler.
+                    // A Serf agent that another test started has no handler.
                     .expect(List.of("ä node"))
                     .timeout(LONG)
                     .build())
@@ -179,7 +182,9 @@ class ScriptLikeSerfIT {
     assertThat(environment("java", name)).anyMatch(one -> one.startsWith("SERF_TAG_A_B_C__="));
   }
 
-  /** Compares all bytes except for the order of the tags, which is random in Serf. */
+  /**
+   * Returns the recorded standard input with lines and fields sorted, because Serf writes tags in random order.
+   */
   private static List<List<String>> lines(Path stdin) throws IOException {
     String text = Files.readString(stdin, StandardCharsets.ISO_8859_1);
     return Arrays.stream(text.split("\n", -1))

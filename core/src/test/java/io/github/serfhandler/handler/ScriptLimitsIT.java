@@ -25,8 +25,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests scripts that hang, print without end or leave processes behind. Each test ends through a
- * limit, not because it is fast.
+ * Tests scripts that hang, print endlessly or leave processes behind. Each test ends because a limit is enforced, and none depends on speed.
  */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ScriptLimitsIT {
@@ -186,7 +185,9 @@ class ScriptLimitsIT {
         "");
   }
 
-  /** Returns the running process with the id in this file; a zombie does not count. */
+  /**
+   * Returns the process whose ID is in the file, or empty if it has exited or is a zombie.
+   */
   private static Optional<ProcessHandle> process(Path file) {
     try {
       String pid = Files.readString(file).strip();

@@ -40,7 +40,9 @@ final class ScriptProbe {
     node.logged.forEach(System.out::println);
   }
 
-  /** Returns the command line. Needs the class path of the tests. */
+  /**
+   * Returns the command line that runs this class in another JVM. It requires the test class path.
+   */
   static List<String> command(String... args) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

@@ -15,7 +15,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** A node whose passes the test defines. Confined to the test's thread, except for the log. */
+/**
+ * A {@code LocalNode} whose discovery results are set by the test. Confined to the test's thread, except for the log.
+ */
 public final class StubNode implements LocalNode {
   private static final Path FOLDER = Path.of("conf");
 
@@ -54,13 +56,17 @@ public final class StubNode implements LocalNode {
     return new StubNode(Self.of(name, tags), FOLDER);
   }
 
-  /** Sets the results of the next passes. */
+  /**
+   * Sets the result that {@code refreshFiles()} returns from then on.
+   */
   void passes(PassResult result) {
     next = result;
     fault = Optional.empty();
   }
 
-  /** Makes the next passes fail. */
+  /**
+   * Makes {@code refreshFiles()} throw the given exception.
+   */
   void fails(RuntimeException e) {
     fault = Optional.of(e);
   }

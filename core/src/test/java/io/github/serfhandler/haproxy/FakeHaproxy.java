@@ -20,7 +20,9 @@ final class FakeHaproxy {
     return new ArrayList<>(servers.values());
   }
 
-  /** Returns the servers that get new connections. */
+  /**
+   * Returns the servers that are in rotation.
+   */
   List<RunningServer> inUse() {
     List<RunningServer> used = new ArrayList<>();
     for (RunningServer server : servers.values()) {

@@ -84,7 +84,9 @@ class HaproxyConfigIT {
         .containsOnlyOnce("stats socket");
   }
 
-  /** As described in docs/how-to/put-a-load-balancer-in-front.md. */
+  /**
+   * This setup is described in docs/how-to/put-a-load-balancer-in-front.md.
+   */
   @Test
   void worksTogetherWithTheUsersOwnFile() throws IOException {
     Path both =

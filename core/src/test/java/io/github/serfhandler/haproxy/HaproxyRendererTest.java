@@ -124,7 +124,9 @@ class HaproxyRendererTest {
     assertThat(shape(HaproxySnapshots.of())).isEqualTo(before);
   }
 
-  /** The file was written by commit 67d2ff01. Users' own files and dashboards name its sections. */
+  /**
+   * The file was written by commit 67d2ff01. Users' own files and dashboards refer to its sections by name.
+   */
   @Test
   void keepsAllNamesOfTheFirstFormat(@TempDir Path folder) throws IOException {
     Path file = Files.writeString(folder.resolve("a.cfg"), golden("first-haproxy.cfg"));
@@ -206,8 +208,7 @@ class HaproxyRendererTest {
 
   @Test
   void checksThePathThatMostServersDefine() {
-    // A check path set by one node would take all other servers out of service, because they have
-    // no such path.
+    // A check path set by only one node would take all other servers out of rotation, because they do not serve that path.
     assertThat(paths("/no/such", "tcp", "tcp")).isEmpty();
     assertThat(paths("/no/such", "/health", "tcp")).isEmpty();
     assertThat(paths("/no/such", "/health")).isEmpty();
@@ -253,7 +254,7 @@ class HaproxyRendererTest {
         .containsExactly(
             "    server a:80 10.0.0.1:80 id 141902 weight 0 check disabled",
             "    server b:80 10.0.0.2:80 id 748687 weight 100 check");
-    // Another node has the same address in service.
+    // Another node has a healthy instance with the same address.
     assertThat(
             servers(
                 HaproxySnapshots.alive(
@@ -276,7 +277,7 @@ class HaproxyRendererTest {
                   HaproxySnapshots.of(
                       check, HaproxySnapshots.alive("b", "::1", "svc=shop/db:1", tags))));
     }
-    // The only instance.
+    // The shape also stays the same if the only instance is down.
     assertThat(
             shape(
                 HaproxySnapshots.of(

@@ -131,9 +131,10 @@ class HaproxyUpdaterIT {
     }
     one.release();
     two.release();
-    assertThat(List.of(slow.get(), other.get())).contains(one.host()); // Its request ended well.
+    // The request to the drained server completed successfully.
+    assertThat(List.of(slow.get(), other.get())).contains(one.host());
 
-    // A file with a disabled server, after a restart of HAProxy.
+    // Restart HAProxy with a file that contains a disabled server.
     write(partly);
     haproxy.kill();
     haproxy.restart();
@@ -218,7 +219,8 @@ class HaproxyUpdaterIT {
   @Test
   void startsAStoppedServerThatIsNotCheckedAnyMore() throws Exception {
     assertThat(live.update(HaproxySnapshots.of(at(one))).needsReload()).isFalse();
-    command("disable health %s", one); // Its next check would start it again.
+    // Checks are disabled, because the next check would mark the server as up again.
+    command("disable health %s", one);
     command("set server %s health down", one);
     Snapshot unchecked = HaproxySnapshots.of(unchecked(one));
     assertThat(done(live.update(unchecked))).isEqualTo("health");
@@ -234,9 +236,11 @@ class HaproxyUpdaterIT {
     assertThat(live.update(both).needsReload()).isFalse();
     List<String> found = new ArrayList<>();
     for (TestWebServer site : List.of(one, two)) {
-      command("disable health %s", site); // Its next check would start it again.
+      // Checks are disabled, because the next check would mark the server as up again.
+      command("disable health %s", site);
       command("set server %s health down", site);
-      found.add(unreached(both)); // It may just restart.
+      // The server is not reported yet, because it may only be restarting.
+      found.add(unreached(both));
       time.addAndGet(Duration.ofSeconds(5).toNanos());
       found.add(unreached(both));
     }
@@ -261,7 +265,8 @@ class HaproxyUpdaterIT {
   void savesTheStateAgainAfterAFailure() throws Exception {
     Path state = Files.createDirectory(dir.resolve("cfg.state"));
     assertThat(live.update(HaproxySnapshots.of()).done()).startsWith("cannot save which servers");
-    assertThat(live.update(HaproxySnapshots.of()).done()).isEmpty(); // Reported once.
+    // The error is reported only once.
+    assertThat(live.update(HaproxySnapshots.of()).done()).isEmpty();
     Files.delete(state);
     Files.createFile(state);
     assertThat(live.update(HaproxySnapshots.of()).done()).isEmpty();
@@ -297,7 +302,7 @@ class HaproxyUpdaterIT {
     assertThatThrownBy(() -> live.update(HaproxySnapshots.of(at(one))))
         .isInstanceOf(NotRunningException.class)
         .hasMessageContaining("check that it runs");
-    Files.delete(dir.resolve("s")); // As after a reboot.
+    Files.delete(dir.resolve("s")); // The socket is missing, as it is after a reboot.
     assertThatThrownBy(() -> live.update(HaproxySnapshots.of(at(one))))
         .isInstanceOf(NoSocketException.class);
     haproxy.restart();
@@ -366,7 +371,9 @@ class HaproxyUpdaterIT {
     return servers().stream().filter(s -> s.addr().equals(site.host())).findFirst().orElseThrow();
   }
 
-  /** Does what an operator does by hand. */
+  /**
+   * Sends a command for the given server to HAProxy's runtime socket, as an operator would.
+   */
   private void command(String command, TestWebServer site) throws Exception {
     new RuntimeSocket(dir.resolve("s"), Duration.ofSeconds(5))
         .run(List.of(command.formatted(server(site).path())));

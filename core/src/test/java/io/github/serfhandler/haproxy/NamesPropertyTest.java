@@ -22,7 +22,9 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
-/** Names and tags with any characters cannot change the structure of the file. */
+/**
+ * Checks that no character in a name or tag can change the structure of the HAProxy configuration file.
+ */
 class NamesPropertyTest {
   @Property
   void createsValidAndUniqueServerNames(

@@ -76,8 +76,9 @@ class RuntimeResponsesTest {
             + "3 shop_db a:1 10.0.0.1 0 0 100 100 7 1 6\n"
             + "4 shop_web a:80 10.0.0.1 2 0 100 100 7 80 6\n"
             + "4 shop_web spare1 10.0.0.2 0 4 100 0 7 80 6\n"
-            + "4 shop_web spare2 10.0.0.3 2 12 50 0 7 80 6\n" // An operator drained it.
-            + "4 shop_web d:80 10.0.0.4 0 0 100 100 7 80 2\n" // Not checked any more.
+            + "4 shop_web spare2 10.0.0.3 2 12 50 0 7 80 6\n" // An operator drained spare2.
+            // Server d:80 has its checks disabled.
+            + "4 shop_web d:80 10.0.0.4 0 0 100 100 7 80 2\n"
             + "4 shop_web gone:80 10.0.0.9 0 0 100 100 7 80 6\n\n";
     List<Backend> desired = Backend.all(HaproxySettings.builder().build(), snapshot);
     assertThat(RuntimeResponses.stateToKeep(answer, desired))

@@ -22,7 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** With {@code balance: source}, a new configuration file moves only the clients that must move. */
+/**
+ * Checks that with {@code balance: source}, a new configuration file moves only the clients that must move.
+ */
 class StickySessionsIT {
   @TempDir private Path dir;
   private final int port = FreePort.find();

@@ -50,7 +50,9 @@ final class TestWebServer implements AutoCloseable {
     asked.await();
   }
 
-  /** Answers the slow requests. */
+  /**
+   * Lets the blocked requests for /slow complete.
+   */
   void release() {
     released.countDown();
   }

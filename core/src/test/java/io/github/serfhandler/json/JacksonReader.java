@@ -13,14 +13,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads JSON with Jackson, to compare the result with ours. Returns maps, lists, texts, and numbers
- * as written.
+ * Parses JSON with Jackson, for comparison with our parser. Values are represented as maps, lists, strings, and numbers in their original notation.
  */
 final class JacksonReader {
   private static final JsonFactory FACTORY =
       JsonFactory.builder().enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION).build();
 
-  /** A number as written. */
+  /**
+   * A number in its original notation.
+   */
   record Digits(String text) {}
 
   /** Represents {@code null}. */
@@ -71,7 +72,9 @@ final class JacksonReader {
     };
   }
 
-  /** Converts our value to the same form. */
+  /**
+   * Converts a {@code JsonValue} to the representation that {@link #read} returns.
+   */
   static Object plain(JsonValue value) {
     if (value instanceof JsonObject object) {
       Map<String, Object> members = new LinkedHashMap<>();

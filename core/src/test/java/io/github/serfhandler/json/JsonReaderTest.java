@@ -13,7 +13,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Valid and invalid JSON; the cases follow the categories of JSONTestSuite. */
+/**
+ * Tests the parser with valid and invalid JSON. The cases follow the categories of JSONTestSuite.
+ */
 class JsonReaderTest {
   private static JsonException error(byte[] bytes) {
     return catchThrowableOfType(JsonException.class, () -> JsonValue.parse(bytes));

@@ -61,7 +61,7 @@ class JsonValueTest {
     assertThat(written.with("_version", JsonNull.NULL).without("_version").compact())
         .isEqualTo(text);
     assertThat(written.order()).hasSize(16);
-    // What identifies a value does not depend on it.
+    // Equality and the canonical form do not depend on the field order.
     JsonObject sorted = written.sorted();
     assertThat(sorted.compact()).isNotEqualTo(text);
     assertThat(sorted.order()).isEmpty();

@@ -54,7 +54,7 @@ class ProblemListTest {
 
   @Test
   void remembersSinceWhenAProblemLasts() {
-    own = List.of(TAGS); // Probably it was there before the start.
+    own = List.of(TAGS); // A problem that the first check finds probably existed before startup.
     assertThat(list.look("web1")).extracting(Problem::since).containsExactly(0L);
     clock.advance(Duration.ofMinutes(1));
     long found = clock.millis();

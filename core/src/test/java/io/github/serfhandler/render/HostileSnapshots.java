@@ -24,7 +24,9 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ArbitrarySupplier;
 import net.jqwik.api.Combinators;
 
-/** Clusters with unusual names and tags, and with services whose valid names are similar. */
+/**
+ * Generates snapshots of clusters with unusual names and tags, and with services whose names are valid but similar.
+ */
 public final class HostileSnapshots implements ArbitrarySupplier<Snapshot> {
   /** Texts that could break one of the formats. */
   static final List<String> TEXTS =
@@ -91,7 +93,9 @@ public final class HostileSnapshots implements ArbitrarySupplier<Snapshot> {
     return new Snapshot(all.self(), all.catalog(), view, Map.of());
   }
 
-  /** Adds the tags of the application: all these texts, also as names. */
+  /**
+   * Adds application metadata to an instance, with each of {@link #TEXTS} as a tag and as a metadata key.
+   */
   private static Instance registered(Instance instance) {
     Map<String, String> meta = new LinkedHashMap<>();
     TEXTS.forEach(text -> meta.put(text, instance.node()));

@@ -68,7 +68,9 @@ class PrometheusRendererTest {
                 "__meta_serf_tag_data_center", "eu"));
   }
 
-  /** As {@code __meta_consul_tags} and {@code __meta_consul_service_metadata_NAME}. */
+  /**
+   * The labels correspond to {@code __meta_consul_tags} and {@code __meta_consul_service_metadata_NAME}.
+   */
   @Test
   void addsLabelsForWhatApplicationsHaveRegistered() {
     Map<String, String> meta = Map.of("metrics-port", "2004", "metrics_port", "1", "x", "y");

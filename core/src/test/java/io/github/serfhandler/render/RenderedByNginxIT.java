@@ -22,7 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the file with the real nginx, in the frame of a check. */
+/**
+ * Checks the rendered file with a real nginx, wrapped in the configuration that the check command uses.
+ */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class RenderedByNginxIT {
   @TempDir Path folder;

@@ -154,7 +154,9 @@ class RenderedByPrometheusIT {
     }
   }
 
-  /** Returns a label as Prometheus stores it: without empty values and unpaired surrogates. */
+  /**
+   * Adds a label as Prometheus stores it: an empty value is dropped, and unpaired surrogates are replaced.
+   */
   private static void put(
       Map<String, String> labels, @Nullable Object name, @Nullable Object value) {
     String text = String.valueOf(value).replaceAll("\\p{Cs}", "\ufffd");

@@ -128,7 +128,9 @@ class RendererTest {
         .isEqualTo("127.0.0.36\tsvc-product1-web-0\n127.0.0.36\tsvc-product1-web-1\n");
   }
 
-  /** As for load balancers, which get the weight. */
+  /**
+   * An instance with weight 0 gets no traffic from these formats, just as it gets none from a load balancer.
+   */
   @Test
   void namesNoInstanceWithoutLoadWhereOnlyOneIsUsed() {
     Member standby =

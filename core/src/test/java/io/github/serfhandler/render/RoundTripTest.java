@@ -97,7 +97,9 @@ class RoundTripTest {
     assertThat(parse(text, new FailsafeSchema())).isEqualTo(plain(view, true));
   }
 
-  /** Parsers allow 1024 characters in front of a colon, with the escapes. */
+  /**
+   * YAML parsers allow 1024 characters before a colon, including escape sequences.
+   */
   @Example
   void yamlMayHaveLongNames() {
     String name = "\u0001".repeat(512);

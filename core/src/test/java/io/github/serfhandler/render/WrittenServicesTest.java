@@ -18,7 +18,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which sections stay when names of services appear without end. */
+/**
+ * Tests which services are kept in a rendered file when new service names keep appearing.
+ */
 class WrittenServicesTest {
   private static final List<Instance> ONE = List.of(Fixtures.instance("a", "10.0.0.1", 80));
 
@@ -37,7 +39,9 @@ class WrittenServicesTest {
     written.restore(memory);
   }
 
-  /** Writes the file for these services with an instance, and returns all that are in it. */
+  /**
+   * Writes the file with one instance for each running service, and returns the names of all services in the file.
+   */
   private Collection<String> write(Collection<String> running) throws IOException {
     SortedMap<ServiceName, List<Instance>> services = new TreeMap<>();
     running.forEach(name -> services.put(new ServiceName("shop", name), ONE));
@@ -50,7 +54,9 @@ class WrittenServicesTest {
     return services.keySet().stream().map(ServiceName::service).toList();
   }
 
-  /** Runs some services for a time, and 40 new branches, one after the other. */
+  /**
+   * Runs the given services for the given time, alongside 40 successive sets of 50 short-lived branch services.
+   */
   private void runWithBranches(Duration time, int first, String... services) throws IOException {
     for (int i = first; i < first + 40; i++) {
       List<String> all = new ArrayList<>(List.of(services));

@@ -26,7 +26,9 @@ class DownReasonsTest {
     assertThat(asked.of("shop", "web", instance)).contains(Reason.other("timeout"));
   }
 
-  /** As many services as the tags of a node can name as down. */
+  /**
+   * The test uses as many services as a node's tags can mark as down.
+   */
   @Test
   void cutsReasonsUntilTheAnswerFits() {
     Map<String, Reason> reasons = new TreeMap<>();

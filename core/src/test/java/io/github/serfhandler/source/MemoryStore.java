@@ -8,7 +8,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** An in-memory store, with revisions like etcd or without. */
+/**
+ * An in-memory configuration source, with or without etcd-style revisions.
+ */
 public final class MemoryStore implements ConfigSource {
   private final boolean numbered;
   private final Map<String, SourceEntry> entries = new TreeMap<>();
@@ -24,7 +26,9 @@ public final class MemoryStore implements ConfigSource {
   /** Runs after all entries were reported, before the listing ends. */
   public Change duringList = () -> {};
 
-  /** Runs while the follower watches the store. */
+  /**
+   * Runs while the source is being watched.
+   */
   public Change duringWatch = () -> {};
 
   public interface Change {
@@ -66,7 +70,9 @@ public final class MemoryStore implements ConfigSource {
     return numbered ? revision : 0;
   }
 
-  /** Deletes everything and counts revisions from the beginning. */
+  /**
+   * Deletes all entries and restarts the revision numbers.
+   */
   public void rebuild(String newId) {
     entries.clear();
     log.clear();
@@ -74,7 +80,9 @@ public final class MemoryStore implements ConfigSource {
     id = newId;
   }
 
-  /** Returns all changes since the store was built. */
+  /**
+   * Returns all changes since the source was created or rebuilt.
+   */
   public List<SourceEntry> log() {
     return List.copyOf(log);
   }

@@ -499,7 +499,9 @@ class ValueFormatTest {
         .matches("not JSON: .*|contains .*; a JSON object is expected.*");
   }
 
-  /** A class loader without the library. */
+  /**
+   * The test uses a class loader without the YAML library.
+   */
   @Test
   void needsTheYamlLibraryOnlyForYaml() throws Exception {
     URL[] urls =

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the library is loaded only when a template is rendered, and that it prints nothing.
+ * Checks that the template library is loaded only when a template is rendered, and that it prints nothing.
  */
 class LazyTemplateLibraryIT {
   @TempDir Path folder;
@@ -48,7 +48,7 @@ class LazyTemplateLibraryIT {
             .redirectOutput(printed.toFile())
             .start();
     assertThat(probe.waitFor()).isZero();
-    assertThat(printed).isEmptyFile(); // Serf uses the output as the answer to a query.
+    assertThat(printed).isEmptyFile(); // Serf would send any output as the response to a query.
     try (Stream<String> lines = Files.lines(classes)) {
       return lines.toList();
     }

@@ -20,7 +20,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A template error is one line with file, line, cause and fix. */
+/**
+ * Checks that a template error is one line with the file, line number, cause and remedy.
+ */
 class TemplateErrorsTest {
   @TempDir Path folder;
 
@@ -179,7 +181,9 @@ class TemplateErrorsTest {
         .hasMessageContaining("line 1: range has more than a million numbers");
   }
 
-  /** Several endless templates use one processor, and each comes to its end. */
+  /**
+   * Each of several endless templates must be stopped, even if they share one CPU.
+   */
   @Test
   void endsSeveralEndlessTemplates() throws Exception {
     Path file =

@@ -77,7 +77,9 @@ class TemplateRendererTest {
         .hasMessageContaining("Attribute [pol]");
   }
 
-  /** Pebble and Java quote the value that they cannot use, and the log is no place for secrets. */
+  /**
+   * Error messages from Pebble and Java quote the offending value, and secrets must not reach the log.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiterString = "=>",

@@ -18,7 +18,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The messages between the nodes of a release, from {@code compat/messages}. Immutable. */
+/**
+ * The messages that were captured between nodes of one release, read from {@code compat/messages}. Immutable.
+ */
 public final class FrozenMessages {
   /** The messages of commit 5fef9e2d. */
   public static final FrozenMessages FOURTH = new FrozenMessages("fourth");

@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
 public final class RecordingLog implements System.Logger {
   private final List<String> lines = new CopyOnWriteArrayList<>();
 
-  /** Records a line as it is, for classes without a logger. */
+  /**
+   * Records a line verbatim, for classes that report without a logger.
+   */
   public void add(String line) {
     lines.add(line);
   }
@@ -32,7 +34,9 @@ public final class RecordingLog implements System.Logger {
         .toList();
   }
 
-  /** Returns the lines that users see since the last call, and clears the log. */
+  /**
+   * Returns the recorded lines without debug lines, and clears the log.
+   */
   public List<String> take() {
     List<String> newLines = visibleLines();
     lines.clear();

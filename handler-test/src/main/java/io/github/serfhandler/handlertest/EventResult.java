@@ -9,12 +9,11 @@ import java.util.Optional;
 
 /**
  * The result of one event. Immutable.
- *
  * @param calls the calls of the handlers that the node's roles select, in order
- * @param answer the answer to a query; empty if no handler answered
+ * @param answer the response to a query; empty if no handler responded
  * @param log the log lines in order, including those of serf-handler
  */
-@SuppressWarnings("deprecation") // Its supertype is for tests that were written for it.
+@SuppressWarnings("deprecation") // The supertype exists for tests that were written against it.
 public record EventResult(List<HandlerCall> calls, Optional<Payload> answer, List<String> log)
     implements Seen {
   public EventResult {
@@ -45,9 +44,8 @@ public record EventResult(List<HandlerCall> calls, Optional<Payload> answer, Lis
   }
 
   /**
-   * Returns the answer as text.
-   *
-   * @throws AssertionError if there is no answer
+   * Returns the response to the query as text.
+   * @throws AssertionError if no handler responded
    */
   @Override
   public String answerText() {

@@ -102,7 +102,9 @@ final class FakeNode implements LocalNode {
     pass = null;
   }
 
-  /** Lets the node report another identity; null for its own. */
+  /**
+   * Overrides the identity that the node reports; null restores its own.
+   */
   void actsAs(@Nullable Self other) {
     acting = other;
   }

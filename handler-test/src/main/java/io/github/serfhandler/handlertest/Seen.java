@@ -14,7 +14,9 @@ public sealed interface Seen permits EventResult {
   /** Returns the calls of the handlers. */
   List<?> calls();
 
-  /** Returns the answer to a query. */
+  /**
+   * Returns the response to a query.
+   */
   Optional<Payload> answer();
 
   /** Returns the log lines. */
@@ -26,6 +28,8 @@ public sealed interface Seen permits EventResult {
   /** Returns the exceptions that the handlers threw. */
   List<Throwable> failures();
 
-  /** Returns the answer as text. */
+  /**
+   * Returns the response to a query as text.
+   */
   String answerText();
 }

@@ -24,19 +24,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A node for testing handlers without Serf. Confined to the test's thread, which also runs the
- * handlers, so that a debugger works as usual.
- *
+ * A node for testing handlers without Serf. Confined to the test's thread, which also runs the handlers, so that a debugger works as usual.
  * <pre>{@code
  * TestNode node = TestNode.named("web1").role("web").confDir(temp).running(new FleetHandlers());
  *
  * assertThat(node.userEvent("deploy", "1.4.2").handledBy()).containsExactly("WebHandler");
  * assertThat(node.query("version", "").answerText()).isEqualTo("1.4.2");
  * }</pre>
- *
- * <p>It handles an event as serf-handler does: the roles select the handlers, {@code default} comes
- * last, the first answer counts, one that is too long becomes an error, a failure is logged and the
- * next handler runs. There are no timeouts, no queues and no mass-loss guard.
+ * <p>It handles an event as serf-handler does. The roles select the handlers, and {@code default} comes last. The first response to a query is used, and a response that is too long becomes an error. A failure is logged, and the next handler runs. There are no timeouts, no queues and no mass-loss guard.
  */
 public final class TestNode {
   private static final int SERFS_ANSWER_LIMIT = 1024;
@@ -109,27 +104,37 @@ public final class TestNode {
     return this;
   }
 
-  /** Members join, or join again. */
+  /**
+   * Delivers an event in which these members join or rejoin the cluster.
+   */
   public EventResult joins(Member... members) {
     return deliver(MemberEvent.Type.JOIN, MemberStatus.ALIVE, members);
   }
 
-  /** Members change their tags or addresses. */
+  /**
+   * Delivers an event in which these members change their tags or addresses.
+   */
   public EventResult updates(Member... members) {
     return deliver(MemberEvent.Type.UPDATE, MemberStatus.ALIVE, members);
   }
 
-  /** Members leave the cluster. */
+  /**
+   * Delivers an event in which these members leave the cluster.
+   */
   public EventResult leaves(Member... members) {
     return deliver(MemberEvent.Type.LEAVE, MemberStatus.LEFT, members);
   }
 
-  /** Members fail. */
+  /**
+   * Delivers an event in which these members fail.
+   */
   public EventResult fails(Member... members) {
     return deliver(MemberEvent.Type.FAILED, MemberStatus.FAILED, members);
   }
 
-  /** Members are reaped: Serf removes them from the member list. */
+  /**
+   * Delivers an event in which these members are reaped, which removes them from the member list.
+   */
   public EventResult reaps(Member... members) {
     for (Member member : members) {
       node.remove(member.name());
@@ -137,40 +142,47 @@ public final class TestNode {
     return receives(new MemberEvent(MemberEvent.Type.REAP, List.of(members)));
   }
 
-  /** Receives a user event. */
+  /**
+   * Delivers a user event with a text payload.
+   */
   public EventResult userEvent(String name, String payload) {
     return userEvent(name, Payload.ofText(payload));
   }
 
-  /** Receives a user event. */
+  /**
+   * Delivers a user event.
+   */
   public EventResult userEvent(String name, Payload payload) {
     return receives(new UserEvent(++ltime, name, payload, false));
   }
 
-  /** Receives a query. */
+  /**
+   * Delivers a query with a text payload.
+   */
   public EventResult query(String name, String payload) {
     return query(name, Payload.ofText(payload));
   }
 
-  /** Receives a query. */
+  /**
+   * Delivers a query.
+   */
   public EventResult query(String name, Payload payload) {
     return receives(new QueryEvent(1, ++ltime, ltime, name, payload));
   }
 
   /**
-   * Receives an event as Serf passes it to a forked process. The environment defines the node's
-   * name, roles and tags for this event.
-   *
-   * @param environment the variables, for example {@code SERF_EVENT}, {@code SERF_USER_EVENT},
-   *     {@code SERF_TAG_ROLE}; variables of this process are not added
+   * Delivers an event in the form in which Serf passes it to a forked process. The environment defines the node's name, roles and tags for this event.
+   * @param environment the variables, for example {@code SERF_EVENT}, {@code SERF_USER_EVENT}, {@code SERF_TAG_ROLE}; variables of this process are not added
    * @param stdin the standard input: a payload, or lines of members
-   * @throws IllegalArgumentException if this is not a valid event
+   * @throws IllegalArgumentException if the input is not a valid event
    */
   public EventResult forkedWith(Map<String, String> environment, String stdin) {
     return forkedWith(environment, stdin.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** As {@link #forkedWith(Map, String)}, for binary input. */
+  /**
+   * Delivers an event like {@link #forkedWith(Map, String)}, but with binary input.
+   */
   public EventResult forkedWith(Map<String, String> environment, byte[] stdin) {
     ForkedEvent forked = ForkedEvent.read(environment, new ByteArrayInputStream(stdin));
     int before = node.log().size();
@@ -185,7 +197,9 @@ public final class TestNode {
     }
   }
 
-  /** Receives any event. */
+  /**
+   * Delivers any event.
+   */
   public EventResult receives(SerfEvent event) {
     return receives(event, node.log().size());
   }

@@ -26,9 +26,7 @@ import javassist.bytecode.FieldInfo;
 import javassist.bytecode.MethodInfo;
 
 /**
- * Writes the public Java API to a small jar: the classes of {@code client}, {@code handler} and
- * {@code handlertest} on the class path, without their code, and those of the JSON that handlers
- * get.
+ * Writes the public Java API to a small jar, without method bodies. The jar contains the classes of {@code client}, {@code handler} and {@code handlertest} from the class path, and the JSON classes that handlers use.
  */
 final class ApiJar {
   private ApiJar() {}

@@ -22,13 +22,17 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Compares the public classes with those of earlier builds ({@code api.jar}). */
+/**
+ * Checks that the public classes are binary compatible with those of earlier builds ({@code api.jar}).
+ */
 class EarlierApiTest {
   private static final Path BUILDS = Path.of("..", "compat", "java");
 
   @TempDir Path temp;
 
-  /** Returns the folders; {@code -Dapi=NAME} first adds one with the present classes. */
+  /**
+   * Returns the directories of the earlier builds. With {@code -Dapi=NAME}, a directory for the current classes is added first.
+   */
   static List<Path> builds() throws IOException {
     String name = System.getProperty("api");
     if (name != null) {
@@ -71,7 +75,9 @@ class EarlierApiTest {
         .containsExactlyElementsOf(accepted(build.resolve("gone.txt")));
   }
 
-  /** Returns the lines without the comments, which have the reasons. */
+  /**
+   * Returns the accepted incompatibilities in the file, without the comment lines that give the reasons.
+   */
   private static Set<String> accepted(Path file) throws IOException {
     Set<String> lines = new TreeSet<>(Files.readAllLines(file));
     lines.removeIf(line -> line.startsWith("#"));

@@ -45,8 +45,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /**
- * Programs that users wrote for earlier builds run as they are: as compiled classes ({@code
- * programs.jar}), and compiled again from unchanged sources ({@code src}).
+ * Checks that programs that users wrote for earlier builds still run unchanged, both as compiled classes ({@code programs.jar}) and when recompiled from their sources ({@code src}).
  */
 @Timeout(600)
 @Tag("slow")
@@ -57,7 +56,9 @@ class EarlierProgramsTest {
 
   @TempDir Path temp;
 
-  /** Returns the classes of a jar, or of a directory with sources. */
+  /**
+   * Returns the class path entry for a jar or a source directory. Sources are compiled first.
+   */
   private static Path classes(String place) throws IOException {
     return place.endsWith("src") ? compile(place) : PROGRAMS.resolve(place);
   }
@@ -165,7 +166,8 @@ class EarlierProgramsTest {
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
     try (URLClassLoader loader = loader(place)) {
-      thread.setContextClassLoader(loader); // FleetHandlersTest looks for its service there.
+      // FleetHandlersTest loads its service provider through the context class loader.
+      thread.setContextClassLoader(loader);
       SummaryGeneratingListener results = new SummaryGeneratingListener();
       LauncherFactory.create()
           .execute(
@@ -258,7 +260,9 @@ class EarlierProgramsTest {
     }
   }
 
-  /** Opens the store as {@code serf-handler watch store http} does. */
+  /**
+   * Opens the source as {@code serf-handler watch store http} does.
+   */
   private static ConfigSource open(String jar, String url) {
     Map<String, String> flags =
         Map.of("--handlers", PROGRAMS.resolve(jar).toString(), "--option", "url=" + url);

@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Writes the JSON configuration file of a real agent. Stateless. */
+/**
+ * Generates the JSON configuration file of a real Serf agent. Stateless.
+ */
 final class AgentFile {
 
   private AgentFile() {}

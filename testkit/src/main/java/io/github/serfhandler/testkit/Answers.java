@@ -13,11 +13,13 @@ import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fake agent's answers: scripted ones first, otherwise those of a healthy agent. Thread-safe.
+ * The responses of the fake Serf agent. Scripted responses take precedence over those of a healthy agent. Thread-safe.
  */
 final class Answers {
 
-  /** As an agent that gossips every 25 ms. With Serf's default of 200 ms it takes 3.2 s. */
+  /**
+   * The default query timeout of a Serf agent that gossips every 25 ms. With Serf's default interval of 200 ms, the timeout is 3.2 s.
+   */
   private static final long DEFAULT_QUERY_NANOS = 400_000_000L;
 
   private final FakeAgent agent;
@@ -52,7 +54,7 @@ final class Answers {
       return;
     }
     scripted.to(x);
-    // After a scripted answer the connection counts as greeted or authenticated, whatever was sent.
+    // After a scripted response, the handshake or authentication is considered complete, whatever was sent.
     if (command.equals("handshake")) {
       x.connection().greet();
     } else if (command.equals("auth")) {
@@ -186,7 +188,9 @@ final class Answers {
     }
   }
 
-  /** Sends acks if requested, no responses, and {@code done} after the timeout, as a real agent. */
+  /**
+   * Handles a query as a real Serf agent would: sends acks if requested, no responses, and {@code done} after the timeout.
+   */
   private void query(Exchange x) throws IOException {
     x.reply();
     if (Boolean.TRUE.equals(x.request().field("RequestAck"))) {

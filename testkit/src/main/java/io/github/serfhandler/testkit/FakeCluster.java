@@ -86,8 +86,7 @@ final class FakeCluster {
   }
 
   /**
-   * Filters as {@code filterMembers} in ipc.go: no group in the anchored pattern, a missing tag is
-   * empty.
+   * Filters the members like {@code filterMembers} in ipc.go: a pattern is anchored without an enclosing group, and a missing tag is treated as empty.
    */
   List<Map<String, @Nullable Object>> filtered(Map<?, ?> tags, String status, String name)
       throws PatternSyntaxException {

@@ -15,8 +15,7 @@ import org.msgpack.core.MessagePackException;
 import org.msgpack.core.MessageUnpacker;
 
 /**
- * One client connection of the fake agent. Its own thread reads and answers requests; writing and
- * closing are thread-safe.
+ * One client connection of the fake Serf agent. A dedicated thread reads requests and responds to them. Writing and closing are thread-safe.
  */
 final class FakeConnection implements AutoCloseable {
 
@@ -74,7 +73,7 @@ final class FakeConnection implements AutoCloseable {
 
   void await(CountDownLatch latch) throws InterruptedException {
     while (!isClosed() && !latch.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
-      // Wait for the first of the two.
+      // Wait until the latch is released or the connection is closed.
     }
   }
 
@@ -148,7 +147,9 @@ final class FakeConnection implements AutoCloseable {
     }
   }
 
-  /** Returns false if the connection must be closed. */
+  /**
+   * Handles one request. Returns false if the connection must be closed.
+   */
   private boolean answer(MessageUnpacker in, String command, long seq)
       throws IOException, InterruptedException {
     if (!greeted && !command.equals("handshake")) {

@@ -8,16 +8,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds ports for programs that cannot choose one themselves. Thread-safe.
- *
- * <p>The ports are outside of the kernel's range for outgoing connections, so that none of these
- * takes a port before the program does. No other process gets the same port from here: the port
- * above it is locked with a socket until this process ends.
+ * Finds free ports for programs that cannot choose one themselves. Thread-safe.
+ * <p>The ports are outside the kernel's ephemeral range, so that no outgoing connection takes a port before the program binds it. No other process gets the same port from this class, because the next higher port is held as a lock until this process ends.
  */
 public final class FreePort {
   private static final int FIRST = 20_000;
 
-  /** Pairs of a port and its lock. */
+  /**
+   * The number of port pairs. Each pair is a port and its lock port.
+   */
   private static final int PAIRS = 5_000;
 
   @GuardedBy("FreePort.class")

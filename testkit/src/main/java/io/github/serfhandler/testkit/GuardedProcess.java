@@ -138,7 +138,7 @@ public final class GuardedProcess implements AutoCloseable {
       throw new IllegalStateException("process " + pid + " did not end");
     }
     children.forEach(ProcessHandle::destroyForcibly);
-    // A killed child counts as alive until its new parent asks for its status, but has no command.
+    // A killed child remains a zombie until its new parent reaps it. A zombie appears alive but has no command.
     Awaitility.await("the children of " + pid + " to end")
         .atMost(TIMEOUT)
         .pollDelay(Duration.ZERO)

@@ -9,11 +9,8 @@ import java.net.UnknownHostException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A loopback address (127.x.y.z) that only this process uses until it is closed. Thread-safe.
- *
- * <p>Each process starts at an address computed from its process id. It locks each address with a
- * socket that listens on a port nobody connects to. The ports are Serf's own, and are outside of
- * the kernel's range for outgoing connections.
+ * A loopback address (127.x.y.z) that is reserved for this process until it is closed. Thread-safe.
+ * <p>Each process starts its search at an address computed from its process ID. It locks an address by listening on a port that is otherwise unused. The ports are Serf's standard ports and are outside the kernel's ephemeral range.
  */
 final class LoopbackAddress implements AutoCloseable {
 

@@ -56,22 +56,30 @@ public final class SerfCluster
     return new SerfCluster();
   }
 
-  /** Starts an agent with the defaults and waits until its RPC answers. */
+  /**
+   * Starts a Serf agent with the defaults and waits until its RPC port accepts connections.
+   */
   public SerfNode start(String name) {
     return start(SerfOptions.named(name));
   }
 
-  /** Starts an agent and waits until its RPC answers. */
+  /**
+   * Starts a Serf agent and waits until its RPC port accepts connections.
+   */
   public SerfNode start(SerfOptions options) {
     return startAll(List.of(options)).get(0);
   }
 
-  /** The same with another program than {@code serf} on the path, such as another version. */
+  /**
+   * Starts a Serf agent from the given binary, such as another version, instead of the {@code serf} on the {@code PATH}. Waits until its RPC port accepts connections.
+   */
   public SerfNode start(SerfOptions options, Path serf) {
     return startAll(List.of(options), serf).get(0);
   }
 
-  /** Starts agents in parallel and waits until all answer. They are not joined. */
+  /**
+   * Starts Serf agents in parallel and waits until all accept RPC connections. They are not joined.
+   */
   public List<SerfNode> startAll(List<SerfOptions> options) {
     return startAll(options, ShortCommand.find("serf", "apt-get install -y serf"));
   }
@@ -97,7 +105,9 @@ public final class SerfCluster
         IntStream.rangeClosed(1, count).mapToObj(i -> SerfOptions.named("node" + i)).toList());
   }
 
-  /** As {@link #startJoined(int)}, with other options. */
+  /**
+   * Starts Serf agents with the given options, joins them, and waits until each sees all others alive.
+   */
   public List<SerfNode> startJoined(List<SerfOptions> options) {
     List<SerfNode> started = startAll(options);
     SerfNode first = started.get(0);
@@ -188,7 +198,7 @@ public final class SerfCluster
     handleTestExecutionException(context, thrown);
   }
 
-  // Numbered, because a node's name may contain any characters.
+  // The directories are numbered, because a node's name may contain any characters.
   private synchronized Path newFolder() {
     try {
       if (root == null) {

@@ -90,7 +90,9 @@ public record SerfOptions(
     return new SerfOptions(name, tags, more, snapshot);
   }
 
-  /** Lets the agent remember its cluster over a restart. */
+  /**
+   * Enables the snapshot file, so that the Serf agent remembers its cluster across a restart.
+   */
   public SerfOptions withSnapshot() {
     return new SerfOptions(name, tags, settings, true);
   }

@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Runs a short command until it ends, 60 s at most. Stateless. */
+/**
+ * Runs a short command to completion, with a timeout of 60 s. Stateless.
+ */
 final class ShortCommand {
 
   private static final long TIMEOUT_SECONDS = 60;

@@ -45,7 +45,9 @@ final class StreamFilter {
     return filter.isEmpty() ? List.of("*") : List.of(filter.split(",", -1));
   }
 
-  /** The type in {@code user:NAME} and {@code query:NAME}; only these two accept a name. */
+  /**
+   * Returns the event type of a filter element. Only {@code user:NAME} and {@code query:NAME} accept a name.
+   */
   private static String type(String part) {
     if (part.startsWith("user:")) {
       return "user";

@@ -74,9 +74,7 @@ final class Agent implements AutoCloseable {
   }
 
   /**
-   * Asks the agent, updates what has changed, and returns the time until the next step. An internal
-   * error, for example because of a member with odd values, ends neither DNS nor the API; nor do
-   * programs that leave this user no processes for a while.
+   * Polls the Serf agent, applies any changes, and returns the delay until the next step. Neither an internal error, such as one caused by a member with unusual values, nor a temporary exhaustion of this user's process limit stops DNS or the API.
    */
   Duration step() {
     try {

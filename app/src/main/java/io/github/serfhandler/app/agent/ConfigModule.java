@@ -74,8 +74,7 @@ final class ConfigModule implements AgentModule {
   }
 
   /**
-   * Returns whether a handler passes configuration messages to this node's copy. Without one this
-   * node would send digests and ignore those of the others.
+   * Returns whether a handler passes configuration messages to this node's replica. Without such a handler, this node would send digests but ignore those of other nodes.
    */
   static boolean receivesConfiguration(SerfHandlerProxy proxy, Consumer<String> warnings) {
     if (proxy.handlers().stream().anyMatch(handler -> handler instanceof ConfigHandler)) {
@@ -88,7 +87,9 @@ final class ConfigModule implements AgentModule {
     return false;
   }
 
-  /** Signs what this node publishes by itself or for a client, if it has a key for that. */
+  /**
+   * Signs an update that this node publishes, on its own behalf or for an API client, if it has a signing key.
+   */
   Update signed(Update update) {
     try {
       Optional<SigningKey> key = Factories.ownSigningKey(settings);

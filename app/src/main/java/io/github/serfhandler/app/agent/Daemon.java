@@ -39,21 +39,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that stays beside the Serf agent until it is stopped. Confined to the main thread.
- *
- * <p>On SIGHUP it reads the settings again and prepares the new work. If that fails, the old work
- * continues. Otherwise the old work ends when its handlers and programs have finished, and the new
- * work starts in its place. The event stream stays open, so no event is lost. It does the same when
- * the Serf agent has a new key, and the file with the key as well.
- *
- * <p>On SIGTERM and SIGINT the handlers and programs finish as well, within {@code
- * handlers.timeout}. Until then all else goes on, also DNS and API, so that the next process has
- * little to catch up with. A second signal, a second later or more, ends this wait.
+ * The main loop of a long-running command, which runs beside the Serf agent until it is stopped. Confined to the main thread.
+ * <p>On SIGHUP it reloads the settings and prepares the new work. If that fails, the old work continues. Otherwise the old work stops once its handlers and programs have finished, and the new work replaces it. The event stream stays open, so no event is lost. The same reload happens when the Serf agent rejects the RPC key and the key file contains a new one.
+ * <p>On SIGTERM and SIGINT, handlers and programs get up to {@code handlers.timeout} to finish. Everything else, including DNS and the API, keeps running meanwhile, so that the next process has little to catch up on. A second signal, at least one second later, ends this wait.
  */
 public final class Daemon {
   static final System.Logger LOG = System.getLogger(MembershipPoller.class.getPackageName());
 
-  /** How often a stop looks whether all has finished. */
+  /**
+   * Polling interval while a shutdown waits for work to finish.
+   */
   private static final Duration FINISH_STEP = Duration.ofMillis(20);
 
   private static final long LOG_AFTER_NANOS = Duration.ofSeconds(1).toNanos();
@@ -62,7 +57,9 @@ public final class Daemon {
   private final Function<Settings, Workload> planner;
   private final DaemonState state = DaemonState.create(this::client);
 
-  /** Why the last change of the settings has no effect. */
+  /**
+   * Why the last reload was rejected; empty if it succeeded.
+   */
   private volatile List<Problem> settingsProblems = List.of();
 
   /** The settings in effect. */
@@ -70,7 +67,9 @@ public final class Daemon {
 
   private AgentConnection connection;
 
-  /** The directory stays locked when the settings are read again. */
+  /**
+   * The lock on the configuration directory, which is held across reloads.
+   */
   private @Nullable AgentLock lock;
 
   private Daemon(StopSignal stop, Function<Settings, Workload> planner, Settings settings) {
@@ -104,10 +103,14 @@ public final class Daemon {
     problems.own("incidents", incidents::problems);
   }
 
-  /** Work with its settings; {@code note} is logged when it has started. */
+  /**
+   * Work together with its settings and Serf connection. {@code note} is logged once the work has started.
+   */
   private record Plan(Settings settings, Workload work, AgentConnection connection, String note) {}
 
-  /** Runs a command that reads its settings again on SIGHUP, until a signal stops it. */
+  /**
+   * Runs a command until a signal stops it, reloading its settings on SIGHUP.
+   */
   public static int run(
       Invocation invocation,
       Function<Settings, Workload> planner,
@@ -120,9 +123,8 @@ public final class Daemon {
 
   /**
    * Runs a command until a signal stops it.
-   *
-   * @param planner loads what the settings name, now and after SIGHUP
-   * @param greeting returns the text that is printed at the start
+   * @param planner creates the work from the settings, at startup and on each reload
+   * @param greeting returns the text to print at startup
    * @return an exit status
    */
   public static int run(
@@ -168,7 +170,6 @@ public final class Daemon {
     }
   }
 
-  /** Does the work until a signal stops it. */
   private int run(Settings settings, Workload work) throws IOException, InterruptedException {
     try (Lifecycle lifecycle = new Lifecycle()) {
       lifecycle.add(Part.AGENT, () -> connection.close());
@@ -225,7 +226,7 @@ public final class Daemon {
       connection.close();
       connection = plan.connection();
     }
-    // Only if the agent hangs: otherwise the current step ends by itself.
+    // Needed only if the Serf agent hangs; otherwise the current step ends by itself.
     stop.whenOverdue(connection::close);
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     AgentLock old = lock;
@@ -238,7 +239,7 @@ public final class Daemon {
     } catch (RuntimeException e) {
       if (old != null && old != lock) {
         unlock();
-        lock = old; // The old settings come back.
+        lock = old; // Keep the old lock, because the old settings will be restored.
       }
       throw e;
     }
@@ -258,17 +259,21 @@ public final class Daemon {
     }
   }
 
-  /** Does the work until a signal stops it (null), or SIGHUP has brought a new plan. */
+  /**
+   * Runs the work until a reload produces a new plan, which is returned, or until a signal stops it, which returns null.
+   */
   private @Nullable Plan follow(Plan plan, Agent running) throws InterruptedException {
     Plan next = null;
     while (!stop.await(running.step())) {
       boolean finishing = next != null;
-      if (lock != null && lock.isLost()) { // Commands find this process by it.
+      // Recreate the lock file, because other commands use it to find this process.
+      if (lock != null && lock.isLost()) {
         unlock();
         lock =
             AgentLock.acquire(
                 plan.settings().value(SettingsTable.CONF_DIR), LOG::log, stop::requested);
-        if (!finishing) { // What has not changed is written by a new start alone.
+        // Restart the work, because unchanged files are rewritten only at startup.
+        if (!finishing) {
           next =
               plan(
                   plan.settings(),
@@ -295,7 +300,9 @@ public final class Daemon {
     return null;
   }
 
-  /** Lets handlers and programs finish before the end of the process, while all else goes on. */
+  /**
+   * Waits for handlers and programs to finish before the process exits, while everything else keeps running.
+   */
   private void finish(Plan plan, Agent running) throws InterruptedException {
     if (lock != null) {
       lock.noteStop();
@@ -344,7 +351,9 @@ public final class Daemon {
                 .fix("correct them, then run: systemctl reload serf-handler"));
   }
 
-  /** Prepares the work of the settings as they are now; null if they cannot be used. */
+  /**
+   * Reloads the settings and prepares their work. Returns null if they are rejected.
+   */
   private @Nullable Plan reload(Plan plan, String cause) {
     try {
       Settings settings = plan.settings().reload();
@@ -371,7 +380,9 @@ public final class Daemon {
     }
   }
 
-  /** Keeps the connection to the agent, and with it the event stream, if its settings are equal. */
+  /**
+   * Creates a plan. It reuses the connection to the Serf agent, and with it the event stream, if the RPC settings are unchanged.
+   */
   private Plan plan(
       Settings settings,
       Plan current,
@@ -401,14 +412,16 @@ public final class Daemon {
     return String.valueOf(e.getMessage()).replace("\n", "; ");
   }
 
-  /** A wrong key at the start is a mistake to fix; later on, the agent may be restarting. */
+  /**
+   * Fails if the Serf agent rejects the RPC key. At startup that is a configuration error, whereas later the Serf agent may just be restarting.
+   */
   private static void checkKey(AgentConnection connection) {
     try {
       AgentStats ignored = connection.client().stats();
     } catch (SerfAuthException e) {
       throw e;
     } catch (SerfException e) {
-      // The follower gets the same error, reports it and waits for the agent.
+      // The membership poller gets the same error, reports it and waits for the Serf agent.
       return;
     }
   }

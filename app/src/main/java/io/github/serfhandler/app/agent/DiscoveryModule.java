@@ -49,7 +49,7 @@ final class DiscoveryModule implements AgentModule {
   private static FollowSettings intervals(Settings settings, List<FileSpec> files) {
     FollowSettings defaults = FollowSettings.DEFAULTS;
     if (files.isEmpty()) {
-      // The members matter only for the size of the fleet.
+      // Without files, the member list is needed only for the cluster size.
       return new FollowSettings(
           Duration.ofSeconds(1), Duration.ofSeconds(5), defaults.membersMax(), defaults.retryMax());
     }

@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** What follows a change of a key on this node: files, their reloads, and commands. Thread-safe. */
+/**
+ * The effects that a key change has on this node: file updates, reloads and commands. Thread-safe.
+ */
 final class KeyEffects implements Replica.Effects {
   private final ManagedFiles files;
   private final List<FileSpec> specs;
@@ -54,7 +56,9 @@ final class KeyEffects implements Replica.Effects {
     return String.join("; ", effects);
   }
 
-  /** Returns a command without its arguments, which may be secret; those of systemctl are not. */
+  /**
+   * Formats a command without its arguments, which may be secret. The arguments of systemctl are shown.
+   */
   private static String shown(Program program) {
     return program.argv().get(0).endsWith("systemctl")
         ? String.join(" ", program.argv())

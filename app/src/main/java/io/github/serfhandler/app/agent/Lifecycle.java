@@ -8,62 +8,84 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The parts of a resident command, and the order in which they end. Confined to one thread.
- *
- * <p>At a stop, and when the settings are read again, the parts first {@link #finish} their work.
- * All others go on meanwhile, so that a slow script delays neither files nor answers. Then they
- * {@link #close}, which is bounded by seconds each.
+ * Manages the shutdown order of the components of a long-running command. Confined to one thread.
+ * <p>On shutdown and on reload, the components first {@link #finish} their work in progress. All others keep running meanwhile, so that a slow script delays neither files nor responses. Then they {@link #close}, which takes at most a few seconds each.
  */
 public final class Lifecycle implements AutoCloseable {
   /**
-   * The parts in the order in which they close: who gives work to another part closes before it.
-   * They finish in the opposite order, because events are handled until the programs have ended.
+   * The components in closing order: a producer of work closes before its consumer. They finish in the opposite order, because events must be handled until the programs have exited.
    */
   public enum Part {
     /** Publishes the keys that API clients write. */
     API_WRITES,
-    /** Bring changes of etcd and directories to the configuration. */
+    /**
+     * The configuration sources, such as etcd and directories.
+     */
     STORES,
-    /** Publishes what applications register. */
+    /**
+     * Publishes the metadata that applications register.
+     */
     METADATA,
-    /** Brings what applications register, here and on other nodes, to the catalog. */
+    /**
+     * Adds the metadata registered on this and other nodes to the catalog.
+     */
     REGISTERED,
-    /** Bring configuration that came by events, and answer queries. */
+    /**
+     * The event handlers, which receive configuration from events and respond to queries.
+     */
     HANDLERS,
-    /** Exchanges configuration with other nodes. */
+    /**
+     * Synchronizes configuration with other nodes.
+     */
     CONFIG_SYNC,
-    /** Tries versions that are not published yet, and gives them back. */
+    /**
+     * Applies and rolls back staged versions.
+     */
     ROLLOUTS,
-    /** Files, and the commands that follow a change. */
+    /**
+     * The generated files, and the commands that run after a change.
+     */
     FILES,
-    /** Checks of this node's services, and its tags. */
+    /**
+     * The health checks of this node's services, and its tags.
+     */
     CHECKS,
-    /** Tells other nodes of these services, and keeps their records. */
+    /**
+     * Exchanges service records with other nodes.
+     */
     RECORDS,
     /** The connection to the Serf agent, with the event stream. */
     AGENT,
-    /** DNS and API. Until here they answer from the last files. */
+    /**
+     * DNS and the API, which serve the last known state until this point.
+     */
     PORTS,
-    /** The lock of the configuration directory: from here on another process may write there. */
+    /**
+     * The lock on the configuration directory. After this point, another process may write there.
+     */
     DIRECTORY
   }
 
-  /** Finishes a part. */
+  /**
+   * Lets a component finish its work in progress.
+   */
   @FunctionalInterface
   public interface Finish {
     /**
-     * Begins no new work, and returns whether the old one is done. Does not wait, and is called
-     * until then.
-     *
-     * @param last whether the process ends; otherwise the same part follows with new settings
+     * Stops accepting new work and returns whether the work in progress is done. It must not block, and is called repeatedly until it returns true.
+     * @param last whether the process is exiting; otherwise the component is recreated with new settings
      */
     boolean finish(boolean last) throws InterruptedException;
   }
 
-  /** Ends a part; has no checked exceptions. */
+  /**
+   * Closes a component without throwing checked exceptions.
+   */
   @FunctionalInterface
   public interface End {
-    /** Ends it within seconds. */
+    /**
+     * Closes the component within a few seconds.
+     */
     void close();
   }
 
@@ -72,21 +94,26 @@ public final class Lifecycle implements AutoCloseable {
   private final Map<Part, Finish> finishes = new EnumMap<>(Part.class);
   private final Map<Part, End> ends = new EnumMap<>(Part.class);
 
-  /** Creates one without parts. */
   public Lifecycle() {}
 
-  /** Adds a part that is closed with this. */
+  /**
+   * Adds a component to close with this lifecycle.
+   */
   public void add(Part part, End end) {
     ends.put(part, end);
   }
 
-  /** Adds a part whose work can take long. */
+  /**
+   * Adds a component whose work in progress can take a long time to finish.
+   */
   public void add(Part part, Finish finish, End end) {
     finishes.put(part, finish);
     ends.put(part, end);
   }
 
-  /** Returns whether all parts have finished their work; see {@link Finish}. */
+  /**
+   * Returns whether all components have finished their work; see {@link Finish}.
+   */
   public boolean finish(boolean last) throws InterruptedException {
     List<Finish> order = new ArrayList<>(finishes.values());
     Collections.reverse(order);
@@ -98,7 +125,9 @@ public final class Lifecycle implements AutoCloseable {
     return true;
   }
 
-  /** Closes all parts in their order, also after one that fails; idempotent. */
+  /**
+   * Closes all components in order, continuing after a failure. Idempotent.
+   */
   @Override
   public void close() {
     for (Map.Entry<Part, End> part : ends.entrySet()) {

@@ -67,7 +67,9 @@ public record Workload(
     return new Workload(Mode.WATCH, List.of(), Optional.of(proxy), Map.of(name, source));
   }
 
-  /** As {@link #prepared}; also rejects settings with which a part of the agent cannot work. */
+  /**
+   * Creates the work like {@link #prepared}, and also rejects settings that would leave a part of the daemon unable to run.
+   */
   public static Workload checked(Function<Settings, Workload> planner, Settings settings) {
     Workload work = prepared(planner, settings);
     try {
@@ -83,8 +85,7 @@ public record Workload(
   }
 
   /**
-   * Returns the work of the settings. A template or schema that is missing or wrong is not an error
-   * for {@code agent}: perhaps its application is not installed yet, and discovery must go on.
+   * Creates the work for the settings. For {@code agent}, a missing or invalid template or schema is not an error: its application may not be installed yet, and discovery must continue.
    */
   static Workload prepared(Function<Settings, Workload> planner, Settings settings) {
     Workload work = planner.apply(settings);

@@ -12,17 +12,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses what follows the name of a command: {@code --flag value} or {@code --flag=value}, and
- * arguments. If a flag is repeated, the last value counts, or all if it is a list. {@code --} ends
- * the flags. Confined to its caller's thread.
+ * Parses the flags and positional arguments that follow a command name. A flag is written as {@code --flag value} or {@code --flag=value}. If a flag is repeated, the last value applies, except that a list flag collects all values. {@code --} ends the flags. Confined to its caller's thread.
  */
 final class Arguments {
   private final Command command;
 
-  /** The values of settings by their flags, to be checked with the other settings. */
+  /**
+   * Unparsed setting values by flag. They are validated later, together with the other settings.
+   */
   final Map<String, String> settings = new HashMap<>();
 
-  /** The values of options. An option may have the flag of a setting. */
+  /**
+   * Parsed option values. An option may have the same flag as a setting.
+   */
   final Map<Setting<?>, Object> options = new HashMap<>();
 
   private final Map<String, String> optionTexts = new HashMap<>();
@@ -30,16 +32,19 @@ final class Arguments {
   /** The arguments that are not flags. */
   final List<String> rest = new ArrayList<>();
 
-  /** The settings file that another one replaces; empty if there is none. */
+  /**
+   * The value of a {@code --config} flag that a later one overrode; empty if there is none.
+   */
   String replacedFile = "";
 
-  /** Whether help was requested; what follows was not parsed. */
+  /**
+   * Whether help was requested. The arguments after the help flag are not parsed.
+   */
   boolean help;
 
   /**
-   * Parses the arguments from an index on.
-   *
-   * @throws UsageException if they cannot be used
+   * Parses the arguments, starting at index {@code from}.
+   * @throws UsageException if they are invalid
    */
   Arguments(Command command, String[] args, int from) {
     this.command = command;
@@ -70,7 +75,9 @@ final class Arguments {
     checkNumber();
   }
 
-  /** Accepts {@code PRODUCT/KEY}, as all messages write it, for {@code PRODUCT KEY}. */
+  /**
+   * Accepts {@code PRODUCT/KEY}, the form that messages use, in place of {@code PRODUCT KEY}.
+   */
   private void splitKey() {
     if (command.arguments().matches("\\[?PRODUCT \\[?KEY.*")
         && !rest.isEmpty()
@@ -81,7 +88,9 @@ final class Arguments {
     }
   }
 
-  /** Compares the arguments with the names of the usage line. */
+  /**
+   * Checks the number of arguments against the usage line.
+   */
   private void checkNumber() {
     String[] names = command.arguments().isEmpty() ? new String[0] : command.arguments().split(" ");
     boolean isOpen = command.arguments().endsWith(" ...");
@@ -93,7 +102,9 @@ final class Arguments {
     }
   }
 
-  /** Reads a flag. Returns whether the next argument is its value. */
+  /**
+   * Parses one flag and returns whether it consumed the next argument as its value.
+   */
   private boolean readFlag(String arg, @Nullable String next) {
     int equals = arg.indexOf('=');
     String name = equals < 0 ? arg : arg.substring(0, equals);
@@ -142,8 +153,7 @@ final class Arguments {
   }
 
   /**
-   * Returns whether the argument after a flag is its value. Free text may start with dashes, but
-   * {@code -m --wait} is what remains of {@code -m $EMPTY --wait}.
+   * Returns whether the argument after a flag is that flag's value. Free text may start with dashes, but a known flag is never a value: the shell turns {@code -m $EMPTY --wait} into {@code -m --wait}.
    */
   private boolean isValueOf(Setting<?> flag, String next) {
     if (!next.startsWith("--")) {

@@ -27,8 +27,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The command line: finds the command, reads its settings, runs it and reports errors. A user's
- * mistake is one line on standard error, never a stack trace. Confined to the main thread.
+ * The command-line dispatcher: finds the command, loads its settings, runs it and reports errors. A user error is reported as one line on standard error, never as a stack trace. Confined to the main thread.
  */
 public final class Cli {
   private static final String PROGRAM = "serf-handler";
@@ -44,9 +43,8 @@ public final class Cli {
   private final Path defaultFile;
 
   /**
-   * Creates a command line.
-   *
-   * @param defaultFile the settings file that is read if it exists and no other is named
+   * Creates a dispatcher for a table of commands.
+   * @param defaultFile the settings file to read, if it exists, when no other file is specified
    */
   public Cli(
       CommandTable table,
@@ -96,7 +94,9 @@ public final class Cli {
         : misuse("", unknownCommand(name));
   }
 
-  /** Returns the version of this program, which the build has written. */
+  /**
+   * Returns the version of this program, as recorded by the build.
+   */
   public static String version() {
     return resource("version.txt").orElse("unknown").strip();
   }
@@ -107,8 +107,7 @@ public final class Cli {
   }
 
   /**
-   * Returns the help of a command or a group; that of the program for an empty name. A test keeps
-   * the lists of options in these files complete.
+   * Returns the help text of a command or group, or of the whole program if the name is empty. A test ensures that the help files list all options.
    */
   private static Optional<String> helpText(String name) {
     return resource("help/" + (name.isEmpty() ? PROGRAM : name.replace(' ', '-')) + ".txt");
@@ -131,7 +130,8 @@ public final class Cli {
 
   private String unknownCommand(String name) {
     List<String> names = new ArrayList<>(table.names());
-    table.names().forEach(each -> names.add(each.split(" ", 2)[0])); // Of groups such as config.
+    // The first words include group names such as config.
+    table.names().forEach(each -> names.add(each.split(" ", 2)[0]));
     names.add("help");
     return "unknown command " + SafeText.quote(name) + Nearest.hint(name, names);
   }
@@ -211,9 +211,11 @@ public final class Cli {
     }
   }
 
-  /** Returns the status, or a failure if results could not be written. */
+  /**
+   * Flushes standard output and returns the given status, or a failure status if the output could not be written.
+   */
   private int flushed(int status) {
-    // A reader that stops early, as head -1, is not a failure.
+    // A reader that closes the pipe early, such as head -1, is not a failure.
     if (!out.checkError() || StandardStreams.outIsPipe()) {
       return status;
     }
@@ -222,9 +224,7 @@ public final class Cli {
   }
 
   /**
-   * Returns whether an error comes from a lack of memory. Closing resources may lack it as well,
-   * and then hide the first error. A class that could not be loaded for that reason stays unusable,
-   * and Java names the reason only as a text.
+   * Returns whether an error was caused by running out of memory. Closing resources may also run out of memory and mask the first error. A class that failed to load for lack of memory stays unusable, and Java then reports the cause only in the message text.
    */
   private static boolean isOutOfMemory(Throwable error) {
     for (@Nullable Throwable each = error; each != null; each = each.getCause()) {
@@ -236,7 +236,9 @@ public final class Cli {
     return false;
   }
 
-  /** Returns the remedy, without {@code formatted}: its class may be such a one. */
+  /**
+   * Returns the out-of-memory message. Avoids {@code formatted}, whose classes may have failed to load.
+   */
   private static String outOfMemory() {
     long mebibytes = Runtime.getRuntime().maxMemory() >> 20;
     return "out of memory: Java may use "

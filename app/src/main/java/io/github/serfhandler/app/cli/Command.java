@@ -9,9 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command: the texts of its help, the flags that it takes, and its work. It is created only when
- * it is called or its help is printed, so that no command loads the classes of another. Confined to
- * its caller's thread.
+ * The definition of a command: its help texts, its flags and its action. A command is created only when it is run or its help is printed, so that no command loads the classes of another. Confined to its caller's thread.
  */
 public final class Command {
   private final String name;
@@ -27,31 +25,35 @@ public final class Command {
 
   /** What a command does if the settings file has an error. */
   public enum WrongSettings {
-    /** It ends. */
+    /**
+     * The command fails.
+     */
     FAIL,
-    /** It goes on with the others, after a warning: it only looks. */
+    /**
+     * The command prints a warning and continues with the valid settings. Meant for read-only commands.
+     */
     WARN,
-    /** It goes on, and shows the error in its result. */
+    /**
+     * The command continues and includes the error in its output.
+     */
     REPORT
   }
 
   public interface Work {
     /**
-     * Does the work.
-     *
+     * Runs the command.
      * @return an exit status, see {@link ExitStatus}
-     * @throws FailedException if it fails; the message is one line
-     * @throws UsageException if arguments do not fit together
-     * @throws IOException as {@link FailedException}
+     * @throws FailedException if the command fails; the message is one line
+     * @throws UsageException if the arguments conflict
+     * @throws IOException if I/O fails; reported like a {@link FailedException}
      * @throws InterruptedException if the process is stopped
      */
     int run(Invocation invocation) throws IOException, InterruptedException;
   }
 
   /**
-   * Creates a command without arguments, options and settings. Its help is a file, see {@link Cli}.
-   *
-   * @param name what the user types; with the group's name if it belongs to one
+   * Creates a command without arguments, options or settings. Its help text is a resource file, see {@link Cli}.
+   * @param name the name that the user types, including the group name if there is one
    * @param summary one line without a full stop
    */
   public Command(String name, String summary, Work work) {
@@ -61,8 +63,7 @@ public final class Command {
   }
 
   /**
-   * Sets the names of the arguments for the usage line, as {@code PRODUCT [KEY]}. Those in brackets
-   * are optional; the last one may be repeated if {@code ...} follows.
+   * Sets the argument names for the usage line, such as {@code PRODUCT [KEY]}. Arguments in brackets are optional, and the last one may be repeated if {@code ...} follows it.
    */
   public Command arguments(String names) {
     arguments = names;
@@ -76,10 +77,7 @@ public final class Command {
   }
 
   /**
-   * Sets the settings that it uses besides those of every command: keys and groups with blanks
-   * between them, as {@code rpc products}, or {@code *} for all. Those that a flag can hold become
-   * flags.
-   *
+   * Declares the settings that this command uses in addition to the common ones. The argument is a space-separated list of keys and groups, such as {@code rpc products}, or {@code *} for all. Settings that have a text form become flags.
    * @throws IllegalArgumentException if there is no such setting
    */
   public Command settings(String names) {
@@ -108,25 +106,33 @@ public final class Command {
     }
   }
 
-  /** Ignores the environment and the settings file of the service if this option is given. */
+  /**
+   * Makes the command ignore the environment and the default settings file when this option is given.
+   */
   public Command isolatedBy(Setting<?> option) {
     isolatedBy = option;
     return this;
   }
 
-  /** Lets root run it with a settings file that other users can change. */
+  /**
+   * Allows root to run this command with a settings file that other users can modify.
+   */
   public Command acceptOpenSettings() {
     acceptsOpenSettings = true;
     return this;
   }
 
-  /** Sets what it does if the settings file has an error; it ends unless this is called. */
+  /**
+   * Sets how the command reacts to an invalid settings file. By default it fails.
+   */
   public Command ifSettingsAreWrong(WrongSettings reaction) {
     wrongSettings = reaction;
     return this;
   }
 
-  /** Makes invalid settings and options a warning in the systemd unit of an application. */
+  /**
+   * Makes the command exit with status 0 despite invalid settings or options when it runs in an application's systemd unit.
+   */
   public Command optionalInUnits() {
     isOptional = true;
     return this;
@@ -144,7 +150,9 @@ public final class Command {
     return arguments;
   }
 
-  /** Returns whether a program follows {@code --}, which then stays among the arguments. */
+  /**
+   * Returns whether the command takes a program after {@code --}. If so, {@code --} is kept in the argument list.
+   */
   public boolean takesProgram() {
     return arguments.contains(" -- ");
   }
@@ -157,7 +165,9 @@ public final class Command {
     return settings;
   }
 
-  /** Whether only the command line counts for its settings. */
+  /**
+   * Returns whether settings come from the command line only, ignoring the environment and the default file.
+   */
   boolean isIsolated(Map<Setting<?>, Object> given) {
     return settings.isEmpty() || (isolatedBy != null && given.containsKey(isolatedBy));
   }
@@ -170,9 +180,11 @@ public final class Command {
     return acceptsOpenSettings;
   }
 
-  /** Returns whether an application must run without it. */
+  /**
+   * Returns whether usage and settings errors must not fail the application's systemd unit.
+   */
   boolean isOptional(Map<String, String> environment) {
-    // systemd sets these for the commands beside the main process of a service.
+    // systemd sets these variables for a service's control commands, such as ExecStartPost.
     return isOptional
         && environment.containsKey("INVOCATION_ID")
         && (environment.containsKey("MAINPID") || environment.containsKey("SERVICE_RESULT"));

@@ -4,14 +4,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The commands of a program. A command of a group has the name of the group and its own, as {@code
- * config publish}.
+ * The commands of a program. The name of a command in a group starts with the group name, as in {@code config publish}.
  */
 public interface CommandTable {
-  /** Returns the names in the order of the help; those of a group one after the other. */
+  /**
+   * Returns the command names in help order, with the commands of a group listed together.
+   */
   List<String> names();
 
-  /** Creates the command with that name, and no other; empty if there is none. */
+  /**
+   * Creates only the command with this name; empty if there is none.
+   */
   Optional<Command> find(String name);
 
   /** Returns the summary of a group, a line without a full stop; empty if there is none. */

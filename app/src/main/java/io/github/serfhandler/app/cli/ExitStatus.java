@@ -1,14 +1,22 @@
 package io.github.serfhandler.app.cli;
 
-/** Immutable: the exit statuses that scripts rely on. */
+/**
+ * The exit statuses that scripts rely on. Immutable.
+ */
 public final class ExitStatus {
-  /** What was asked for is done. */
+  /**
+   * The command succeeded.
+   */
   public static final int DONE = 0;
 
-  /** It failed; one line on standard error says what and what to do. */
+  /**
+   * The command failed. One line on standard error gives the cause and the remedy.
+   */
   public static final int FAILED = 1;
 
-  /** The arguments or the settings cannot be used; trying again does not help. */
+  /**
+   * The arguments or settings are invalid; retrying does not help.
+   */
   public static final int USAGE = 2;
 
   private ExitStatus() {}

@@ -21,7 +21,7 @@ public class FailedException extends RuntimeException {
     String name = e.getClass().getSimpleName();
     String message = e.getMessage();
     if (e instanceof FileSystemException file) {
-      // AccessDeniedException has no reason: "access denied".
+      // Without a reason, use the class name: AccessDeniedException becomes "access denied".
       String words = name.replace("Exception", "").replaceAll("(?<=[a-z])(?=[A-Z])", " ");
       String reason = file.getReason();
       return file.getFile() + ": " + (reason == null ? words.toLowerCase(Locale.ROOT) : reason);

@@ -13,7 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** One call of a command: what it was given, where it prints, and its store. Thread-safe. */
+/**
+ * One run of a command: its settings, options, arguments, output streams and configuration store. Thread-safe.
+ */
 public final class Invocation {
   private final Settings settings;
   private final Map<Setting<?>, Object> options;
@@ -37,12 +39,13 @@ public final class Invocation {
     this.err = err;
   }
 
-  /** Returns the settings of this run. */
   public Settings settings() {
     return settings;
   }
 
-  /** Returns what is not a flag. */
+  /**
+   * Returns the positional arguments.
+   */
   public List<String> arguments() {
     return arguments;
   }
@@ -52,12 +55,16 @@ public final class Invocation {
     return out;
   }
 
-  /** Returns standard error, for everything else. */
+  /**
+   * Returns standard error, for all output other than results.
+   */
   public PrintStream err() {
     return err;
   }
 
-  /** Returns this node's configuration, always the same object. Its notices are warnings. */
+  /**
+   * Returns this node's configuration store, opening it on first use. Its notices are printed as warnings.
+   */
   public synchronized ConfigStore configStore() {
     if (configStore == null) {
       configStore = ConfigStoreSettings.open(settings, this::warn);
@@ -72,7 +79,7 @@ public final class Invocation {
 
   /** Returns the value of an option; empty if it is not given. */
   public <T> Optional<T> given(Setting<T> option) {
-    // Each value was made by the type of its option.
+    // The cast is safe because each value was parsed by its option's type.
     @SuppressWarnings("unchecked")
     @Nullable T value = (@Nullable T) options.get(option);
     return Optional.ofNullable(value);
@@ -83,28 +90,38 @@ public final class Invocation {
     return index < arguments.size() ? Optional.of(arguments.get(index)) : Optional.empty();
   }
 
-  /** Returns who has typed the command, also through sudo. */
+  /**
+   * Returns the name of the user who ran the command; under sudo, the original user.
+   */
   public static String user() {
     return System.getenv().getOrDefault("SUDO_USER", System.getProperty("user.name"));
   }
 
-  /** Prints a line. Unsafe characters are escaped: names of members can have them. */
+  /**
+   * Prints a line on standard output. Unsafe characters, which member names can contain, are escaped.
+   */
   public void print(String line) {
     out.println(SafeText.escape(line));
   }
 
-  /** Prints JSON, contents, or lines in colours as they are. */
+  /**
+   * Prints text without escaping, for JSON, file contents and coloured lines.
+   */
   public void printData(String text) {
     out.println(text);
   }
 
-  /** Prints lines on standard error, escaped as those of {@link #print}. */
+  /**
+   * Prints lines on standard error, with unsafe characters escaped as in {@link #print}.
+   */
   public void note(String lines) {
     lines.lines().forEach(line -> err.println(SafeText.escape(line)));
-    err.flush(); // It may be about what the command waits for.
+    err.flush(); // Flush immediately, because the note may say what the command is waiting for.
   }
 
-  /** Prints a message of the program on standard error, at once. Unsafe characters are escaped. */
+  /**
+   * Prints a message prefixed with the program name on standard error, and flushes it. Unsafe characters are escaped.
+   */
   public void report(String text) {
     err.println("serf-handler: " + SafeText.escape(text));
     err.flush();
@@ -114,13 +131,17 @@ public final class Invocation {
     report("warning: " + text);
   }
 
-  /** Prints the lines of a difference, in colours on a terminal. */
+  /**
+   * Prints a diff, in colour if standard output is a terminal.
+   */
   public void printDiff(List<String> diff) {
     boolean isColoured = StandardStreams.outWantsColour(System.getenv());
     (isColoured ? LineDiff.coloured(diff) : diff).forEach(out::println);
   }
 
-  /** Returns only the arguments: options may be secret. */
+  /**
+   * Returns only the arguments, because options may contain secrets.
+   */
   @Override
   public String toString() {
     return arguments.toString();

@@ -14,7 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Rows of a result, printed as a table or as JSON. Not thread-safe. */
 public final class Rows {
-  /** The option for the format, which every command that prints rows has. */
+  /**
+   * The {@code --format} option of every command that prints rows. The value true means JSON.
+   */
   public static final Setting<Boolean> FORMAT =
       Setting.option(
           "--format",
@@ -27,12 +29,16 @@ public final class Rows {
   private final String[] names;
   private final List<@Nullable Object[]> rows = new ArrayList<>();
 
-  /** Creates a result; the names are members in JSON and, in capitals, heads of the table. */
+  /**
+   * Creates an empty result. The names become JSON field names or, in upper case, column headers.
+   */
   public Rows(String... names) {
     this.names = names.clone();
   }
 
-  /** Adds a row: texts, integers, JSON values, and null for a value that is missing. */
+  /**
+   * Adds a row. A cell is a string, an integer, a JSON value, or null for a missing value.
+   */
   public void add(@Nullable Object... cells) {
     if (cells.length != names.length) {
       throw new IllegalArgumentException(names.length + " cells, not " + cells.length);

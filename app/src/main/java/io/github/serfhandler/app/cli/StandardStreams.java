@@ -15,34 +15,36 @@ import java.util.Map;
 
 /**
  * The standard streams of this process, and what they are connected to. Stateless.
- *
- * <p>That is read from {@code /proc/self/fd}, because {@code System.console()} does not distinguish
- * standard output and standard error. Without {@code /proc} nothing counts as a terminal.
+ * <p>The targets are read from {@code /proc/self/fd}, because {@code System.console()} does not distinguish standard output from standard error. Without {@code /proc}, no stream is considered a terminal.
  */
 public final class StandardStreams {
   private StandardStreams() {}
 
   /** Returns standard input; empty if the process was started without one ({@code <&-}). */
   public static InputStream in() {
-    // Then the first file that the JVM opens gets the number 0.
+    // If standard input was closed, the first file that the JVM opens gets descriptor 0.
     String target = target(0);
     boolean isOfJvm =
         target.endsWith("/lib/modules")
             || target.endsWith(".jar")
             || target.endsWith(".jsa")
             || target.endsWith(".aot");
-    // Buffered: in Java 17, readNBytes of a file asks for its position, which a pipe does not have.
+    // The buffer is needed: in Java 17, FileInputStream.readNBytes queries the file position, which fails on a pipe.
     return isOfJvm
         ? InputStream.nullInputStream()
         : new BufferedInputStream(new FileInputStream(FileDescriptor.in));
   }
 
-  /** Returns standard output: buffered, and in UTF-8 whatever the locale is. */
+  /**
+   * Returns standard output, buffered and in UTF-8 regardless of the locale.
+   */
   public static PrintStream out() {
     return stream(FileDescriptor.out);
   }
 
-  /** Returns standard error, like {@link #out}. */
+  /**
+   * Returns standard error, buffered and in UTF-8 regardless of the locale.
+   */
   public static PrintStream err() {
     return stream(FileDescriptor.err);
   }
@@ -76,7 +78,9 @@ public final class StandardStreams {
         || target.equals("/dev/console");
   }
 
-  /** Whether standard output is a pipe or socket: a failed write then means a closed reader. */
+  /**
+   * Returns whether standard output is a pipe or socket, where a failed write means that the reader has closed it.
+   */
   static boolean outIsPipe() {
     String target = target(1);
     return target.startsWith("pipe:") || target.startsWith("socket:");

@@ -11,23 +11,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Stops a resident command in order on SIGTERM and SIGINT, and reloads it on SIGHUP. Thread-safe.
- *
- * <p>The JVM runs its shutdown hooks on these signals. The hook of this class wakes the main thread
- * and waits until it has ended the process with its own status ({@link Runtime#halt}). After a
- * limit the hook ends the process with {@link ExitStatus#FAILED}. It interrupts no thread: that
- * would close a file in the middle of a write. A second signal makes the stop {@link #isUrgent}.
- *
- * <p>SIGHUP stops the command too until {@link #reloadOnHangup} is called, and again when its
- * terminal is closed.
+ * Signal handling for long-running commands: a graceful shutdown on SIGTERM and SIGINT, and a reload on SIGHUP. Thread-safe.
+ * <p>The JVM runs its shutdown hooks on these signals. This class's hook wakes the main thread and waits for it to halt the process with its own status ({@link Runtime#halt}). After a timeout, the hook halts the process with {@link ExitStatus#FAILED}. It never interrupts a thread, because that could close a file in the middle of a write. A second signal makes {@link #isUrgent} true.
+ * <p>SIGHUP also stops the command if {@link #reloadOnHangup} has not been called or if the terminal has been closed.
  */
 public final class StopSignal {
   private static final long GRACE_MILLIS = 1000;
 
-  /** Longer than the Serf agent may take to answer, by default. */
+  /**
+   * Time without a return from {@link #await} after which the main thread is considered stuck. It exceeds the default timeout for the Serf agent's responses.
+   */
   private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-  /** For the end of an event stream, and of what runs in the background. */
+  /**
+   * Base shutdown timeout, for closing the event stream and stopping background work.
+   */
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
   private final Semaphore wakeUps = new Semaphore(0);
@@ -42,7 +40,9 @@ public final class StopSignal {
 
   private StopSignal() {}
 
-  /** Handles the signals from now on. Called once, on the main thread. */
+  /**
+   * Installs the signal handling. Call once, on the main thread.
+   */
   public static StopSignal install() {
     StopSignal signal = new StopSignal();
     Thread main = Thread.currentThread();
@@ -51,7 +51,9 @@ public final class StopSignal {
     return signal;
   }
 
-  /** Lets SIGHUP request a reload from now on, if Java has the module {@code jdk.unsupported}. */
+  /**
+   * Makes SIGHUP request a reload. Requires the Java module {@code jdk.unsupported}.
+   */
   public void reloadOnHangup() {
     hadTerminal = hasTerminal();
     if (!handle("HUP", this::hangup)) {
@@ -62,18 +64,16 @@ public final class StopSignal {
   }
 
   /**
-   * Ignores Ctrl-C while another program has the terminal, which gets it, too.
-   *
-   * @return what ends that
+   * Ignores Ctrl-C, for use while another program controls the terminal and also receives the signal.
+   * @return an action that restores the previous handler
    */
   public static Runnable ignoreInterrupt() {
     return intercept("INT", () -> {});
   }
 
   /**
-   * Runs an action for each signal with a name, instead of what Java does.
-   *
-   * @return what ends that
+   * Replaces the JVM's handling of the named signal with an action.
+   * @return an action that restores the previous handler
    */
   public static Runnable intercept(String name, Runnable action) {
     try {
@@ -91,7 +91,7 @@ public final class StopSignal {
     }
   }
 
-  // By reflection, since javac warns of each use of these classes, and there are no others.
+  // Uses reflection because javac warns about every use of sun.misc.Signal, and there is no alternative API.
 
   private static Object handler(Runnable action) throws ReflectiveOperationException {
     return Proxy.newProxyInstance(
@@ -103,7 +103,9 @@ public final class StopSignal {
         });
   }
 
-  /** Sets the handler of a signal, and returns the one before. */
+  /**
+   * Sets the handler of a signal and returns the previous handler.
+   */
   private static Object replace(String name, Object handler) throws ReflectiveOperationException {
     Class<?> signal = Class.forName("sun.misc.Signal");
     return signal
@@ -111,7 +113,9 @@ public final class StopSignal {
         .invoke(null, signal.getConstructor(String.class).newInstance(name), handler);
   }
 
-  /** Handles a signal; returns false if this process ignores it, as its parent did. */
+  /**
+   * Installs a signal handler. Returns false if the signal is ignored, a disposition inherited from the parent process.
+   */
   private static boolean handle(String name, Runnable action) {
     try {
       Object before = replace(name, handler(action));
@@ -134,7 +138,7 @@ public final class StopSignal {
 
   private void hangup() {
     if (terminalClosed()) {
-      // The JVM's own reaction: it runs the hook.
+      // Do what the JVM does by default: exit, which runs the shutdown hook.
       Runtime.getRuntime().exit(ExitStatus.FAILED);
     }
     reload.set(true);
@@ -142,8 +146,7 @@ public final class StopSignal {
   }
 
   /**
-   * Returns whether SIGHUP has requested a reload since the last call. If the terminal is closed by
-   * now, that is a request to stop: the kernel may send SIGHUP a moment earlier.
+   * Returns whether SIGHUP has requested a reload since the last call. If the terminal has been closed in the meantime, this requests a stop instead, because the kernel may send SIGHUP just before it closes the terminal.
    */
   public boolean takeReload() {
     if (!reload.getAndSet(false)) {
@@ -169,9 +172,8 @@ public final class StopSignal {
   }
 
   /**
-   * Waits until a signal has come, the time is over, or {@link #wake} is called.
-   *
-   * @return whether a signal has come
+   * Waits until a signal arrives, the time elapses, or {@link #wake} is called.
+   * @return whether a stop has been requested
    */
   public boolean await(Duration time) throws InterruptedException {
     if (wakeUps.tryAcquire(time.toNanos(), TimeUnit.NANOSECONDS)) {
@@ -182,7 +184,9 @@ public final class StopSignal {
     return noticed;
   }
 
-  /** Ends the present wait, or the next one. */
+  /**
+   * Makes the current or the next {@link #await} return.
+   */
   public void wake() {
     wakeUps.release();
   }
@@ -197,22 +201,22 @@ public final class StopSignal {
   }
 
   /**
-   * Returns whether a second signal has come, at least a second after the first: some programs send
-   * each signal twice.
+   * Returns whether a second signal arrived at least one second after the first. The delay is needed because some programs send each signal twice.
    */
   public boolean isUrgent() {
     return urgent;
   }
 
   /**
-   * Sets what unblocks the main thread if it does not notice a signal within a second, or hangs
-   * afterwards.
+   * Sets the action that unblocks the main thread if it does not notice a signal within a second, or hangs afterwards.
    */
   public void whenOverdue(Runnable action) {
     overdue = action;
   }
 
-  /** Sets how long running work may take to finish. Stopping may take 20 s longer. */
+  /**
+   * Sets how long work in progress may take to finish. The shutdown timeout is 20 s longer.
+   */
   public void allowToFinish(Duration time) {
     limit = LIMIT.plus(time);
   }

@@ -1,8 +1,7 @@
 package io.github.serfhandler.app.cli;
 
 /**
- * Arguments that cannot be used. The message is one line with the remedy; where to find help is
- * added by who prints it.
+ * Thrown for invalid arguments. The message is one line that includes the remedy; the code that prints it appends a reference to the help.
  */
 public final class UsageException extends RuntimeException {
   private static final long serialVersionUID = 1L;

@@ -31,11 +31,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** {@code agent}: follows the local Serf agent and keeps the files current until it is stopped. */
+/**
+ * {@code agent}: the daemon, which watches the local Serf agent and keeps the generated files up to date until it is stopped.
+ */
 final class AgentCommand {
   private static final int DNS_PORT = 8600;
 
-  /** Where Consul's clients look for the API. */
+  /**
+   * The default port of Consul's HTTP API, where Consul clients expect it.
+   */
   private static final int API_PORT = 8500;
 
   private static final Duration DEV_START_LIMIT = Duration.ofSeconds(20);
@@ -52,7 +56,9 @@ final class AgentCommand {
 
   private AgentCommand() {}
 
-  /** Creates the command, which runs the handlers of these providers too. */
+  /**
+   * Creates the command. The handlers of these providers run in addition to the configured ones.
+   */
   static Command command(List<HandlerProvider> providers) {
     return new Command(
             "agent",
@@ -60,7 +66,7 @@ final class AgentCommand {
             invocation -> run(invocation, providers))
         .options(DEV, NODES, ONCE, CHECK)
         .settings("*")
-        // They name the agent, the directory and the peers of the service on this machine.
+        // --dev must ignore the installed settings, which name the real Serf agent, directory and peers.
         .isolatedBy(DEV);
   }
 
@@ -78,7 +84,8 @@ final class AgentCommand {
           Workload.checked(now -> Workload.agent(now, providers), invocation.settings());
       work.close();
       SettingsCheck.requireServicesFit(invocation.settings());
-      if (UnitCommand.isInUnit(System.getenv())) { // In ExecReload, as the user of the service.
+      // Called from ExecReload, so this process runs as the service's user.
+      if (UnitCommand.isInUnit(System.getenv())) {
         SettingsCheck.requireWritable(invocation.settings());
       }
       SettingsCheck.warnings(invocation.settings(), work.files(), invocation.configStore())
@@ -128,23 +135,28 @@ final class AgentCommand {
     return status;
   }
 
-  /** Returns the settings for the first private agent, with the DNS server on. */
+  /**
+   * Returns settings that point to the first private Serf agent and enable the DNS server and the HTTP API.
+   */
   private static Settings withPrivatePorts(Settings settings, DevCluster cluster)
       throws IOException {
     InetSocketAddress agent = cluster.nodes().get(0).rpcAddr();
-    // Clusters that start at the same time have different agents, and so look for different ports.
+    // Derive the ports from the RPC address, so that clusters that start concurrently try different ports.
     InetSocketAddress usual =
         new InetSocketAddress(InetAddress.getLoopbackAddress(), DevCluster.FIRST_RPC_PORT);
     int offset = Math.floorMod(agent.hashCode() - usual.hashCode(), DNS_PORT - API_PORT);
     Settings own = settings.withAgent(agent, "--dev");
-    if (own.get(SettingsTable.USES).isEmpty()) { // Nothing listens for the services of the example.
+    // The example services have no listeners, so disable reachability checks.
+    if (own.get(SettingsTable.USES).isEmpty()) {
       own = own.with(SettingsTable.USES, List.of(), "--dev");
     }
     own = withPort(own, SettingsTable.DNS_LISTEN, DNS_PORT + offset);
     return withPort(own, SettingsTable.API_LISTEN, API_PORT + offset);
   }
 
-  /** Sets a free port on the loopback interface, unless there is one. */
+  /**
+   * Sets a listen address to a free loopback port, unless it is already configured.
+   */
   private static Settings withPort(Settings own, Setting<InetSocketAddress> listen, int port)
       throws IOException {
     return own.get(listen).isPresent()
@@ -155,11 +167,11 @@ final class AgentCommand {
   private static DevCluster start(Invocation invocation, StopSignal stop)
       throws IOException, InterruptedException {
     Settings settings = invocation.settings();
-    if (!invocation.value(ONCE)) { // Fails at once if another agent uses the directory.
+    if (!invocation.value(ONCE)) { // Fail early if another daemon uses the directory.
       Path confDir = settings.value(SettingsTable.CONF_DIR);
       AgentLock.acquire(confDir, (level, text) -> {}, stop::requested).close();
     }
-    // The file of --config names the agent of this machine.
+    // Accept only the flag: an address in the --config file refers to this machine's real Serf agent.
     Optional<InetSocketAddress> rpcAddr =
         settings
             .get(SettingsTable.RPC_ADDR)
@@ -168,7 +180,9 @@ final class AgentCommand {
         rpcAddr, invocation.value(NODES), DEV_START_LIMIT, System.getenv(), stop::requested);
   }
 
-  /** Starts serf-handler on the other nodes, without the settings of the service. */
+  /**
+   * Starts serf-handler on the other development nodes, with the settings variables removed from its environment.
+   */
   private static void startHandlers(DevCluster cluster) throws IOException {
     String launcher = System.getProperty("serf-handler.command");
     if (launcher != null) {

@@ -66,8 +66,7 @@ public final class Commands implements CommandTable {
           "completion");
 
   /**
-   * Those that go on if the settings file has an error. Most only look, and help to find out what
-   * is wrong. A service must leave and return all the same.
+   * Commands that continue with a warning if the settings file has an error. Most are read-only and help with diagnosis. The others must still be able to take a service out of rotation and put it back.
    */
   private static final Set<String> WITH_WRONG_SETTINGS =
       Set.of(
@@ -164,7 +163,9 @@ public final class Commands implements CommandTable {
         .arguments("bash|zsh|fish");
   }
 
-  /** Prints a script that a test generates from the commands, so that it is always complete. */
+  /**
+   * Prints a completion script. A test generates the scripts from the commands, so they are always complete.
+   */
   private static int printCompletion(Invocation invocation) throws IOException {
     String name = "completion." + invocation.arguments().get(0);
     try (InputStream script = Commands.class.getResourceAsStream(name)) {

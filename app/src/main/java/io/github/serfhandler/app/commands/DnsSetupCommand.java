@@ -16,14 +16,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** {@code dns setup}: prints how the resolver of this machine finds the names of the cluster. */
+/**
+ * {@code dns setup}: prints the configuration that makes this machine's resolver forward the cluster's domain.
+ */
 final class DnsSetupCommand {
   private static final String RESOLVED = "systemd-resolved";
   private static final String UNBOUND = "unbound";
   private static final String DNSMASQ = "dnsmasq";
   private static final List<String> RESOLVERS = List.of(RESOLVED, DNSMASQ, UNBOUND);
 
-  /** The addresses of systemd-resolved. */
+  /**
+   * Matches a {@code resolv.conf} line with one of systemd-resolved's stub addresses.
+   */
   private static final Pattern RESOLVED_ADDRESS =
       Pattern.compile("(?m)^\\s*nameserver\\s+127\\.0\\.0\\.5[34]\\s*$");
 
@@ -62,7 +66,9 @@ final class DnsSetupCommand {
     return ExitStatus.DONE;
   }
 
-  /** Returns the resolver that a machine uses. */
+  /**
+   * Detects the resolver in use from the files under {@code root}.
+   */
   static Optional<String> find(Path root) {
     try {
       String file = Files.readString(root.resolve("etc/resolv.conf"), StandardCharsets.ISO_8859_1);
@@ -70,7 +76,7 @@ final class DnsSetupCommand {
         return Optional.of(RESOLVED);
       }
     } catch (IOException e) {
-      // Without the file, programs ask 127.0.0.1.
+      // Without resolv.conf, programs query 127.0.0.1.
     }
     if (Files.isDirectory(root.resolve("etc/unbound"))) {
       return Optional.of(UNBOUND);

@@ -25,7 +25,7 @@ final class DoctorCommand {
         .options(Rows.FORMAT)
         .settings("*")
         .ifSettingsAreWrong(WrongSettings.REPORT)
-        // It reports them, and then checks nothing that they could make it run.
+        // doctor reports an insecure settings file and skips every check that could run a program named in it.
         .acceptOpenSettings();
   }
 

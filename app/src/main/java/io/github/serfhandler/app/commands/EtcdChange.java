@@ -21,15 +21,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A change of a key in the variables that {@code etcdctl watch} (v3) and {@code etcdctl exec-watch}
- * (v2) set. Immutable.
- *
- * @param isV3 whether it is of v3: its values are quoted, and changes arrive one after the other,
- *     while exec-watch waits for no command
+ * A key change as described by the environment variables that {@code etcdctl watch} (v3) and {@code etcdctl exec-watch} (v2) set. Immutable.
+ * @param isV3 whether the change comes from v3, which quotes its values and delivers changes sequentially; exec-watch runs commands concurrently
  * @param type how the key was changed
- * @param rawKey the key as the variable has it; here, each character is a byte
- * @param revision etcd's revision, which is the version of the update
- * @param rawValue the value as the variable has it
+ * @param rawKey the key as it appears in the variable, with one character for each byte
+ * @param revision etcd's revision, which becomes the version of the update
+ * @param rawValue the value as it appears in the variable
  */
 record EtcdChange(boolean isV3, String type, String rawKey, String revision, String rawValue) {
   private static final String PREFIX = "ETCD_WATCH_";
@@ -39,8 +36,7 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
           + " ETCD_WATCH_MODIFIED_INDEX=1 ETCD_WATCH_VALUE='{\"user\":\"test\"}' serf-handler etcd";
 
   /**
-   * Returns the environment of this process. Java decodes it by the locale and loses bytes, so it
-   * is read from the kernel.
+   * Returns the raw environment of this process. It is read from {@code /proc}, because Java decodes the environment by locale and loses bytes.
    */
   static Map<String, byte[]> environment() {
     Map<String, byte[]> all = new HashMap<>();
@@ -60,9 +56,8 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
   }
 
   /**
-   * Reads an environment.
-   *
-   * @throws UsageException if it has no change
+   * Parses a change from environment variables.
+   * @throws UsageException if a required variable is missing
    */
   static EtcdChange of(Map<String, byte[]> environment) {
     boolean isV3 = environment.containsKey(PREFIX + "REVISION");
@@ -83,14 +78,15 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
     return new String(value, StandardCharsets.ISO_8859_1);
   }
 
-  /** Returns the key in etcd for messages. Not safe for a terminal. */
+  /**
+   * Returns the etcd key for use in messages. It is not escaped for a terminal.
+   */
   String name() {
     return text(bytes(rawKey)).replace("\"", "");
   }
 
   /**
-   * Returns the update that this change means by the settings.
-   *
+   * Converts this change to an update, according to the settings.
    * @throws RejectedException if it cannot be published
    */
   Update update(Settings settings) {
@@ -100,7 +96,7 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
       throw new RejectedException("its revision is not a number from 0 to " + Version.MAX_NUMBER);
     }
     long version = Long.parseLong(revision);
-    // Quoted by etcdctl, but not by people who try it.
+    // etcdctl quotes the type, but users who set the variable by hand do not.
     switch (type.replace("\"", "")) {
       case "PUT", "set", "create", "update", "compareAndSwap" -> {
         byte[] value = isV3 ? unquote(rawValue) : bytes(rawValue);
@@ -123,13 +119,15 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
     }
   }
 
-  /** Returns the key by the first pattern that matches. */
+  /**
+   * Maps an etcd key to a configuration key, using the first layout that matches.
+   */
   private static Key key(String name, List<KeyLayout> layouts) {
     for (KeyLayout layout : layouts.subList(0, layouts.size() - 1)) {
       try {
         return layout.key(name);
       } catch (RejectedException e) {
-        // The next one may match.
+        // Try the next layout.
       }
     }
     return layouts.get(layouts.size() - 1).key(name);
@@ -144,7 +142,7 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
   }
 
   /**
-   * Returns the bytes of a text in Go's quotes ({@code %q}), as {@code etcdctl watch} writes it.
+   * Decodes a Go-quoted string ({@code %q}), as written by {@code etcdctl watch}.
    */
   private static byte[] unquote(String quoted) {
     RejectedException notQuoted = new RejectedException("not in the quotes of etcdctl watch");
@@ -176,7 +174,7 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
                 ? new byte[] {(byte) value}
                 : Character.toString(value).getBytes(StandardCharsets.UTF_8));
         i += digits;
-      } catch (IllegalArgumentException e) { // No digits, or no character.
+      } catch (IllegalArgumentException e) { // Invalid hex digits, or an invalid code point.
         throw notQuoted;
       }
     }

@@ -35,15 +35,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code etcd}: publishes one change of etcd. {@code etcdctl} runs it for each change, and ends if
- * it fails. So a change that can never be published is ignored, with status 0. What may work later,
- * for example once the disk has room again, is tried again and then fails.
+ * {@code etcd}: publishes one etcd change. {@code etcdctl} runs this command for each change and exits if it fails, so a change that can never be published is ignored with status 0. After a transient error, such as a full disk, the command retries and fails only at the timeout.
  */
 final class EtcdCommand implements Command.Work {
   /** How many nodes are asked for their version of a key. */
   private static final int MAX_ASKED = 3;
 
-  /** Without an answer, etcd's revision could be too low for the nodes. */
+  /**
+   * Maximum number of version queries while no node responds. Without a response, etcd's revision could be lower than the nodes' version.
+   */
   private static final int MAX_QUERIES = 3;
 
   private final Supplier<Map<String, byte[]>> environment;
@@ -54,7 +54,9 @@ final class EtcdCommand implements Command.Work {
     this.timeout = timeout;
   }
 
-  /** Creates the command; it retries for this time if the agent does not answer. */
+  /**
+   * Creates the command, which retries until {@code timeout} if the Serf agent does not respond.
+   */
   static Command command(Supplier<Map<String, byte[]>> environment, Duration timeout) {
     return new Command(
             "etcd",
@@ -136,7 +138,9 @@ final class EtcdCommand implements Command.Work {
     }
   }
 
-  /** Returns null, with a warning, if the file cannot be used. */
+  /**
+   * Records the change in the {@link LastChange} file. Returns null, after a warning, if the file cannot be used.
+   */
   private static @Nullable LastChange remember(Update update, Invocation invocation)
       throws InterruptedException {
     Path confDir = invocation.settings().value(SettingsTable.CONF_DIR);
@@ -150,12 +154,14 @@ final class EtcdCommand implements Command.Work {
     }
   }
 
-  /** Signs an update; fails if the nodes would reject every change, because of the settings. */
+  /**
+   * Signs an update. Fails if the settings would make the nodes reject every change.
+   */
   private static Update sign(
       Update update, ProductNodes.Answers answers, ProductNodes fleet, Settings settings) {
     try {
       Update signed = fleet.sign(update, answers);
-      // Each run would make up another fleet.
+      // If the cluster has no identity, sign without one; otherwise each run would generate a different identity.
       return Factories.signingKey(settings)
           .filter(key -> fleet.identity(answers).isEmpty())
           .map(key -> key.withoutFleet().sign(update))
@@ -190,7 +196,9 @@ final class EtcdCommand implements Command.Work {
     return answers;
   }
 
-  /** Returns the update with a version that the nodes accept, usually its own. */
+  /**
+   * Returns the update with a version that the nodes accept: its own, or a higher one if the nodes are ahead of etcd.
+   */
   private static Update aboveNodes(Update update, Optional<Version> newest) {
     Version own = update.version();
     if (newest.isEmpty() || newest.get().number() < own.number() || newest.get().equals(own)) {
@@ -201,7 +209,7 @@ final class EtcdCommand implements Command.Work {
     if (isSame) {
       throw new RejectedException("the nodes have " + newest.get() + " already");
     }
-    // The sum, so that the next change is above this one even if the nodes do not have it yet.
+    // Use the sum, so that the next change gets a higher version even if the nodes have not received this one yet.
     return update.withNumber(newest.get().number() + Math.max(1, own.number()));
   }
 }

@@ -41,9 +41,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * {@code event}: the command that Serf forks for each event. For a query it prints only the answer,
- * because Serf returns everything that a process prints, also on standard error ({@code
- * invokeEventScript} in {@code invoke.go}). All else is in the event log.
+ * {@code event}: the command that the Serf agent forks for each event. For a query it prints only the response, because Serf returns everything that the process prints, including standard error ({@code invokeEventScript} in {@code invoke.go}). All other output goes to the event log.
  */
 final class EventCommand implements Command.Work {
   private static final String SERF_EVENT = "SERF_EVENT";
@@ -74,7 +72,7 @@ final class EventCommand implements Command.Work {
     EventLog file = new EventLog(folder);
     StderrLoggerFinder.setLevel(settings.value(SettingsTable.LOG_LEVEL));
     StderrLoggerFinder.redirect(file);
-    // Not System.getLogger, which first looks for a logging library.
+    // Avoid System.getLogger, which first searches for a logging library.
     System.Logger log = new StderrLogger("io.github.serfhandler.event");
     try {
       int status = handle(invocation, settings, log);
@@ -97,7 +95,8 @@ final class EventCommand implements Command.Work {
     try {
       forked = ForkedEvent.read(System.getenv(), StandardStreams.in());
     } catch (IllegalArgumentException e) {
-      if (System.getenv(SERF_EVENT) != null) { // Otherwise called by hand: this creates no log.
+      // Without the variable, the command was run by hand and should not create a log.
+      if (System.getenv(SERF_EVENT) != null) {
         log.log(Level.ERROR, String.valueOf(e.getMessage()));
       }
       throw new UsageException(String.valueOf(e.getMessage()));
@@ -111,7 +110,7 @@ final class EventCommand implements Command.Work {
       return ExitStatus.DONE;
     }
     if (forked.event() instanceof QueryEvent query
-        && (query.name().equals(DownReasons.QUERY) // Only agent knows the reasons.
+        && (query.name().equals(DownReasons.QUERY) // Only the daemon knows why services are down.
             || query.name().equals(EventStream.END_QUERY)
             || query.name().equals(DirectMessages.NAME))) {
       return ExitStatus.DONE;
@@ -137,7 +136,7 @@ final class EventCommand implements Command.Work {
     } catch (SettingsException e) {
       log.log(Level.ERROR, "", e);
       if (forked.event() instanceof QueryEvent query) {
-        // The sender waits for an answer, and Serf ignores the output of a failed process.
+        // The sender is waiting for a response, and Serf discards the output of a failed process.
         invocation.out().writeBytes(Messages.failedAnswer(query, node.self().name()).bytes());
         return ExitStatus.DONE;
       }
@@ -157,7 +156,9 @@ final class EventCommand implements Command.Work {
     return report.endsAsFailed() ? ExitStatus.FAILED : ExitStatus.DONE;
   }
 
-  /** Updates the files, and returns whether they still show services that somebody drains. */
+  /**
+   * Updates the files and returns the response to a drain query, which says whether they still list the drained services.
+   */
   private static byte[] answer(QueryEvent query, ForkedNode node, System.Logger log) {
     DrainAckQuery use;
     try {
@@ -170,7 +171,9 @@ final class EventCommand implements Command.Work {
     return use.answer(pass.snapshot(), node::problems).getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Keeps what handlers print away from standard output, which is the answer to a query. */
+  /**
+   * Captures what handlers print, because standard output is reserved for the query response.
+   */
   private static OutputTail divert() {
     OutputTail printed = new OutputTail(MAX_PRINTED_BYTES);
     PrintStream stream = new PrintStream(printed, true, StandardCharsets.UTF_8);

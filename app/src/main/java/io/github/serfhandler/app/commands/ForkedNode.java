@@ -34,8 +34,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The local node for the handlers of {@code event}. It connects to the agent only when a handler
- * needs it, and updates the files at most once. Thread-safe.
+ * The {@link LocalNode} for handlers that run under the {@code event} command. It connects to the Serf agent only when a handler needs it, and updates the files at most once unless the configuration changes. Thread-safe.
  */
 final class ForkedNode implements LocalNode {
   private final Self self;
@@ -45,7 +44,9 @@ final class ForkedNode implements LocalNode {
   @GuardedBy("this")
   private @Nullable PassResult pass;
 
-  /** What the last pass could not reload. */
+  /**
+   * The reloads that failed in the last pass.
+   */
   private final List<String> failedReloads = new CopyOnWriteArrayList<>();
 
   @GuardedBy("this")
@@ -94,7 +95,9 @@ final class ForkedNode implements LocalNode {
     return result;
   }
 
-  /** Returns which files could not be updated, and which reloads failed; empty if all is done. */
+  /**
+   * Describes the failed file updates and reloads; empty if there were none.
+   */
   synchronized String problems() {
     List<String> all = new ArrayList<>(pass == null ? List.of() : pass.failures());
     all.addAll(failedReloads);
@@ -120,10 +123,10 @@ final class ForkedNode implements LocalNode {
       return Factories.products(settings)
           .subscription(Catalog.of(members()), self.name(), Set.of());
     }
-    // Updating the files reports illegal names in the tag.
+    // Illegal names in the tag are reported when the files are updated.
     products.removeIf(product -> !NameRules.isLegal(product));
     if (products.isEmpty() && settings.get(SettingsTable.PRODUCTS).isEmpty()) {
-      // The tag may be missing by mistake; agent keeps the last products, too.
+      // The tag may be missing by mistake, so keep the last known products, as the daemon does.
       Notices notices = new Notices();
       products.addAll(Discovery.lastProducts(confDir(), Factories.store(notices), notices));
     }
@@ -153,8 +156,7 @@ final class ForkedNode implements LocalNode {
   }
 
   /**
-   * Updates the files of {@code files.render} after a change, and reloads their readers. An agent
-   * with the same directory notices the change and does it, before the commands of its rules.
+   * Updates the files of {@code files.render} after a configuration change and reloads their consumers. Does nothing if a daemon uses the same directory, because the daemon notices the change and does this before it runs the commands of its rules.
    */
   private final class ShownConfiguration implements Replica.Listener, Replica.Effects {
     private final boolean hasAgent;
@@ -184,14 +186,16 @@ final class ForkedNode implements LocalNode {
     }
   }
 
-  /** Updates the files, also if that was done before the configuration changed. */
+  /**
+   * Updates the files again, even if they were updated before the configuration changed.
+   */
   private synchronized PassResult refreshAgain() {
     pass = null;
     failedReloads.clear();
     return refreshFiles();
   }
 
-  // A class instead of a lambda: the first lambda of a process costs milliseconds.
+  // A class rather than a lambda, because the first lambda in a process costs milliseconds.
   private final class Notices implements Consumer<String> {
     @Override
     public void accept(String notice) {

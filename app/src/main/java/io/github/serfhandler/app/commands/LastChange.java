@@ -16,12 +16,8 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * The newest change of a key that one {@code etcdctl exec-watch} (v2) has reported, in a file that
- * is locked until this is closed.
- *
- * <p>{@code exec-watch} starts a command for each change and waits for none, so an older change can
- * come after a newer one. Both the late change and the first one of a rebuilt etcd have a lower
- * index than the nodes. Only the late one comes from the same {@code etcdctl} as the newer one.
+ * A file that records the newest change of a key reported by one {@code etcdctl exec-watch} (v2) process. The file stays locked until this object is closed.
+ * <p>{@code exec-watch} starts a command for each change without waiting for the previous one, so changes can arrive out of order. A late change and the first change from a rebuilt etcd both have a lower index than the nodes' version. They can be told apart because only the late change comes from the same {@code etcdctl} process as the newer one.
  */
 final class LastChange implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -34,10 +30,9 @@ final class LastChange implements AutoCloseable {
   }
 
   /**
-   * Remembers a change, once no other process is publishing the same key.
-   *
-   * @param etcdctl identifies the process that reports it, see {@link #etcdctl()}
-   * @throws RejectedException if that process has reported a newer change before
+   * Records a change, after waiting for any other process that is publishing the same key.
+   * @param etcdctl identifies the process that reports the change, see {@link #etcdctl()}
+   * @throws RejectedException if that process has already reported a newer change
    */
   static LastChange remember(Path confDir, Update update, String etcdctl)
       throws IOException, InterruptedException {
@@ -82,12 +77,14 @@ final class LastChange implements AutoCloseable {
         && Long.parseLong(parts[1].strip()) > index;
   }
 
-  /** Returns the number and start of the {@code etcdctl} that runs this process; empty if none. */
+  /**
+   * Returns the process ID and start time of the {@code etcdctl} ancestor of this process; empty if there is none.
+   */
   static String etcdctl() {
     try {
       String id = "self";
       while (!id.equals("0")) {
-        // See proc(5): PID (NAME) STATE PARENT ... The name may have any characters.
+        // See proc(5): PID (NAME) STATE PARENT ... The name may contain any character.
         String stat = Files.readString(Path.of("/proc", id, "stat"), StandardCharsets.ISO_8859_1);
         int end = stat.lastIndexOf(')');
         String[] fields = stat.substring(end + 2).split(" ", -1);
@@ -97,7 +94,7 @@ final class LastChange implements AutoCloseable {
         id = fields[1];
       }
     } catch (IOException e) {
-      return ""; // A process has just ended, or is hidden.
+      return ""; // An ancestor has just exited, or is hidden from this user.
     }
     return "";
   }
@@ -107,7 +104,7 @@ final class LastChange implements AutoCloseable {
     try {
       lock.close();
     } catch (IOException e) {
-      return; // It ends with this process.
+      return; // The lock is released when this process exits.
     }
   }
 }

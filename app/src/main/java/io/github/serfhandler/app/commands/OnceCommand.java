@@ -38,11 +38,8 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * {@code once}: a job that all nodes of a product start runs on one of them. Stateless.
- *
- * <p>Each node hashes the name of the job with that of each alive node, and the highest hash wins
- * (rendezvous hashing). So nodes with the same members agree without a message or a clock, jobs are
- * spread over the nodes, and a job moves only when its node goes, or a new one wins.
+ * {@code once}: runs a job on only one node although all nodes of a product start it. Stateless.
+ * <p>Each node hashes the job name with the name of each alive node, and the highest hash wins (rendezvous hashing). Nodes with the same member list therefore agree without messages or clocks, jobs are spread across the nodes, and a job moves only when its node leaves or a new node wins.
  */
 final class OnceCommand {
   private static final Setting<Boolean> DRY_RUN =
@@ -65,7 +62,7 @@ final class OnceCommand {
     if (names.size() > 1) {
       throw new UsageException("write one PRODUCT/JOB before --");
     }
-    // First the program, so that a node without it says so before the job moves there.
+    // Check the program first, so that a node that lacks it reports this before the job moves there.
     return RunCommand.withChild(
         invocation,
         child -> {
@@ -77,7 +74,9 @@ final class OnceCommand {
         });
   }
 
-  /** Runs the job unless its previous run is alive. A failure of the lock never stops the job. */
+  /**
+   * Runs the job unless its previous run is still alive. A locking error never prevents the job from running.
+   */
   private static int runExclusively(Invocation invocation, Key job, String node, Child child)
       throws IOException, InterruptedException {
     Path directory = Path.of(System.getProperty("java.io.tmpdir"));
@@ -112,7 +111,9 @@ final class OnceCommand {
     }
   }
 
-  /** Returns this node's name and Serf port if the job runs here. */
+  /**
+   * Returns this node's name and Serf port if it is chosen to run the job.
+   */
   private static Optional<String> nodeIfChosen(Invocation invocation, Key job) {
     try (SerfClient client = Factories.client(invocation.settings())) {
       ProductNodes fleet = new ProductNodes(client, invocation);
@@ -132,12 +133,13 @@ final class OnceCommand {
             "%s would run on %s, of %s".formatted(job, chosen, NodeReasons.names(nodes)));
         warnOfOthers(invocation, fleet.ask(job, nodes, Duration.ZERO));
       } else if (!chosen.equals(fleet.self()) && StandardStreams.errIsTerminal()) {
-        invocation.note(job + " runs on " + chosen); // Cron would mail it.
+        // Only on a terminal, because cron would mail the note.
+        invocation.note(job + " runs on " + chosen);
       }
       if (isDry || !chosen.equals(fleet.self())) {
         return Optional.empty();
       }
-      // The agents of two clusters on one machine have the same name by default.
+      // Add the port: Serf agents of two clusters on one machine have the same name by default.
       return Optional.of(
           chosen
               + client.members().stream()
@@ -152,12 +154,15 @@ final class OnceCommand {
     return HexFormat.of().formatHex(Sha256.of((job + "\n" + node).getBytes(UTF_8)));
   }
 
-  /** Fails if this node has lost others: more likely it is cut off than that all have died. */
+  /**
+   * Fails if this node has lost contact with all others, since a network partition is more likely than the failure of all of them.
+   */
   private static void checkAlone(
       Invocation invocation, Key job, String self, List<Member> members) {
     SortedSet<String> lost = new TreeSet<>(NaturalOrder.INSTANCE);
     KnownNodes known = ClusterReport.knownNodes(invocation.settings());
-    if (known.self().equals(self)) { // A Serf agent that has restarted knows nobody.
+    // Use the saved node list, because a restarted Serf agent knows no other members.
+    if (known.self().equals(self)) {
       known
           .nodes()
           .forEach(

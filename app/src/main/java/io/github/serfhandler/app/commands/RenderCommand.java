@@ -31,8 +31,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * {@code render}: keeps the files and nothing else, writes them once, or shows what would change.
- * Stateless.
+ * {@code render}: keeps the generated files up to date without running handlers, writes them once, or shows what would change. Stateless.
  */
 final class RenderCommand {
   private static final Setting<Boolean> ONCE =
@@ -61,9 +60,8 @@ final class RenderCommand {
   }
 
   /**
-   * Prints a unified diff of each file that would change, and on standard error how many there are.
-   *
-   * @throws FailedException if a file cannot be rendered or read; the others are shown
+   * Prints a unified diff for each file that would change, and their number on standard error.
+   * @throws FailedException if a file cannot be rendered or read; the other files are still shown
    */
   private static int showChanges(Invocation invocation) {
     Settings settings = invocation.settings();
@@ -96,7 +94,9 @@ final class RenderCommand {
     return ExitStatus.DONE;
   }
 
-  /** Returns the difference; empty if the file would not change. */
+  /**
+   * Returns the diff of a file; empty if the file would not change.
+   */
   static List<String> diff(FilePreview preview) {
     if (preview.isCurrent()) {
       return List.of();
@@ -120,7 +120,9 @@ final class RenderCommand {
     return diff.isEmpty() ? List.of(path + " differs, but in no text that can be shown") : diff;
   }
 
-  /** Returns the lines, each with a CR at its end, if any, and with its tabs. */
+  /**
+   * Splits file content into lines for a diff. Tabs are kept; other unsafe characters, such as a trailing CR, are escaped.
+   */
   private static List<String> lines(byte[] bytes) {
     String text = new String(bytes, StandardCharsets.UTF_8);
     List<String> lines = new ArrayList<>();

@@ -34,7 +34,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** {@code run}: a program with configuration and services as variables. Stateless. */
+/**
+ * {@code run}: runs a program with configuration and services in its environment variables. Stateless.
+ */
 final class RunCommand {
   private static final List<String> SIGNALS =
       List.of("HUP", "INT", "QUIT", "USR1", "USR2", "TERM", "WINCH");
@@ -60,7 +62,9 @@ final class RunCommand {
           null,
           "only these services, or none (default: all that this node sees)");
 
-  /** How long a program may take to end. */
+  /**
+   * How long a program has to exit after SIGTERM before it is killed.
+   */
   static final Setting<Duration> KILL_TIMEOUT =
       Setting.option(
           "--kill-timeout",
@@ -150,9 +154,8 @@ final class RunCommand {
   }
 
   /**
-   * Returns the names before the program, at least one; also {@code PRODUCT NAME}.
-   *
-   * @param what what follows the product, for messages
+   * Parses the {@code PRODUCT/NAME} arguments before {@code --}. At least one is required; a single one may be written as {@code PRODUCT NAME}.
+   * @param what the placeholder for the name in error messages
    */
   static List<Key> names(Invocation invocation, String what) {
     return names(invocation, what, Key::parse);
@@ -177,12 +180,16 @@ final class RunCommand {
     }
   }
 
-  /** What a command does with its program. */
+  /**
+   * An action that a command performs with its child program.
+   */
   interface ChildWork {
     int run(Child child) throws IOException, InterruptedException;
   }
 
-  /** Does work with the program after {@code --}, which gets the signals of this process. */
+  /**
+   * Runs an action with the program given after {@code --}. Signals to this process are forwarded to the program.
+   */
   static int withChild(Invocation invocation, ChildWork work)
       throws IOException, InterruptedException {
     List<String> all = invocation.arguments();

@@ -18,7 +18,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
-/** The commands that publish the changes of a store: etcd, a directory or the user's own. */
+/**
+ * The commands that publish the changes of a configuration source: etcd, a directory or a custom source.
+ */
 final class WatchCommands {
   private WatchCommands() {}
 

@@ -21,15 +21,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The text that {@code agent} prints when it starts: the files, and with --dev what to try. */
+/**
+ * The text that {@code agent} prints at startup: the generated files and, with --dev, commands to try.
+ */
 final class Welcome {
   private Welcome() {}
 
   /**
-   * Returns the text, with a line end.
-   *
+   * Returns the text, ending with a newline.
    * @param cluster the private cluster; null without --dev
-   * @param once whether the command ends before anybody can type another
+   * @param once whether the command exits after one pass, so that there is nothing to try
    */
   static String text(Settings settings, @Nullable DevCluster cluster, boolean once) {
     List<String> lines = new ArrayList<>();
@@ -67,7 +68,9 @@ final class Welcome {
     return String.join("\n", lines) + "\n";
   }
 
-  /** Returns commands that reach the private agents, whatever the user's shell has set. */
+  /**
+   * Returns example commands that reach the private Serf agents regardless of the user's environment.
+   */
   private static List<String> commands(Settings settings, DevCluster cluster) {
     // Set by the launcher.
     String program = ShellWord.of(System.getProperty("serf-handler.command", "serf-handler"));
@@ -97,7 +100,9 @@ final class Welcome {
     return commands;
   }
 
-  /** A minimal system has neither dig nor curl. */
+  /**
+   * Returns whether a program is installed. A minimal system has neither dig nor curl.
+   */
   private static boolean exists(String program) {
     return Executables.find(program, System.getenv()).isPresent();
   }
@@ -115,7 +120,7 @@ final class Welcome {
       values.put(
           SettingsTable.CONF_DIR.variable(), absolute(settings.value(SettingsTable.CONF_DIR)));
     }
-    // Those of the service would name its key and its directory.
+    // Unset the installed service's variables, which would select its key and its directory.
     StringBuilder unset = new StringBuilder();
     for (Setting<?> setting : SettingsTable.ALL) {
       String variable = setting.variable();

@@ -1,4 +1,6 @@
-/** The commands: their help, and how each is composed from client and core. */
+/**
+ * The commands: their help texts, and how each is assembled from the client and core modules.
+ */
 @NullMarked
 package io.github.serfhandler.app.commands;
 

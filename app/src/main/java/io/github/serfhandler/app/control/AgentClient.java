@@ -35,13 +35,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The one way on which a command learns what {@code agent} on this machine knows. A command makes
- * one. Confined to one thread.
- *
- * <p>The agent keeps its state in status files, and {@link #status} returns what one of them should
- * have now. It asks at {@code api.socket}, see {@link CommandRoutes}. It reads the file if that
- * gives no answer: no agent runs, it has no socket, hangs or is of an earlier version, or this user
- * may not ask. The caller only learns of one that hangs: {@link #silence}.
+ * The client through which a command reads the state of the local daemon. Each command creates one. Confined to one thread.
+ * <p>The daemon keeps its state in status files, and {@link #status} returns the current content of one of them. It first sends a request to {@code api.socket}, see {@link CommandRoutes}. It falls back to reading the file if no daemon is running, if the daemon has no socket, hangs or is an older release, or if this user is not authorized. Only a hanging daemon is reported to the caller, through {@link #silence}.
  */
 public final class AgentClient {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -52,7 +47,9 @@ public final class AgentClient {
   private final Path confDir;
   private final Duration timeout;
 
-  /** Whether a question has taken the whole time. Then it gets no other. */
+  /**
+   * Whether a request has timed out. If so, no further requests are sent.
+   */
   private boolean hangs;
 
   public AgentClient(Settings settings) {
@@ -65,7 +62,9 @@ public final class AgentClient {
     this.confDir = settings.value(SettingsTable.CONF_DIR);
   }
 
-  /** Returns whether {@code agent} runs with the directory; true if this user cannot tell. */
+  /**
+   * Returns whether a daemon is running with this directory; true if this user cannot tell.
+   */
   public boolean isRunning() {
     try {
       return hasLock();
@@ -74,21 +73,23 @@ public final class AgentClient {
     }
   }
 
-  /** The same for the one that had this process ID: after a reboot, another program may. */
+  /**
+   * Returns whether the daemon with this process ID is running. The ID alone is insufficient, because another program may have it after a reboot.
+   */
   public boolean isRunning(long pid) {
     return ProcessHandle.of(pid).isPresent() && isRunning();
   }
 
   private static boolean isOfRunningProcess(JsonValue status) {
-    boolean hidesOtherUsers = ProcessHandle.of(1).isEmpty(); // The option hidepid of /proc.
+    // PID 1 is invisible if /proc is mounted with hidepid.
+    boolean hidesOtherUsers = ProcessHandle.of(1).isEmpty();
     return !status.required("state").asText().equals("stopped")
         && (hidesOtherUsers || ProcessHandle.of(status.required("pid").asLong()).isPresent());
   }
 
   /**
-   * Returns whether a process has the lock of the directory.
-   *
-   * @throws IOException if this user may not open the lock, or the file system has no locks
+   * Returns whether a process holds the lock on the directory.
+   * @throws IOException if this user may not open the lock file, or the file system does not support locks
    */
   public boolean hasLock() throws IOException {
     if (Files.notExists(lockFile(confDir))) {
@@ -101,24 +102,32 @@ public final class AgentClient {
     return lock.isEmpty();
   }
 
-  /** Returns the file that {@code agent} locks. */
+  /**
+   * Returns the file that the daemon locks.
+   */
   public static Path lockFile(Path confDir) {
     return confDir.resolve(StateFile.FOLDER).resolve("agent.lock");
   }
 
-  /** Opens it, for the owner alone: who may read a file may lock it, and so keep the agent out. */
+  /**
+   * Opens the lock file, creating it for its owner only: any user who can read a file can lock it and so keep the daemon from starting.
+   */
   public static FileChannel openLock(Path confDir) throws IOException {
     return Directories.open(
         lockFile(confDir), "rw-------", Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE));
   }
 
-  /** Returns the warning for a command if none runs. */
+  /**
+   * Returns the warning that a command prints if no daemon is running.
+   */
   public String absence() {
     return "no serf-handler agent runs with the directory %s; start one, or use the --conf-dir (or SERF_HANDLER_CONFIG) of the one that runs"
         .formatted(confDir.toAbsolutePath());
   }
 
-  /** Returns the warning for a command if the agent has let a question time out; else empty. */
+  /**
+   * Returns a warning if a request to the daemon has timed out; otherwise empty.
+   */
   public Optional<String> silence() {
     return hangs
         ? Optional.of(
@@ -128,23 +137,26 @@ public final class AgentClient {
   }
 
   /**
-   * Returns a status, also one that an agent has left that runs no more; empty if there is none.
-   *
-   * @param name of its file
-   * @throws StoreException if the file is needed, and cannot be read
-   * @throws JsonException if it is damaged
+   * Returns a status, which may have been left by a daemon that has exited; empty if there is none.
+   * @param name the name of the status file
+   * @throws StoreException if the file is needed and cannot be read
+   * @throws JsonException if the file is damaged
    */
   public Optional<JsonValue> status(String name) {
     return ask(CommandRoutes.STATUS, JsonObject.EMPTY.with(CommandRoutes.NAME, JsonValue.of(name)))
         .or(() -> name.equals(ServiceMonitor.STATUS_FILE) ? readChecks() : read(name));
   }
 
-  /** The same for who goes on without one that is damaged: {@code doctor} reports that. */
+  /**
+   * Returns a parsed status, or {@code missing} if it is absent or damaged. {@code doctor} reports damaged files.
+   */
   public <T> T status(String name, T missing, Function<JsonValue, T> parser) {
     return orElse(missing, () -> status(name).map(parser));
   }
 
-  /** The same for a file that is no status, but what agents remember over their restarts. */
+  /**
+   * Parses a state file that the daemon keeps across restarts, or returns {@code missing} if it is absent or damaged.
+   */
   public <T> T saved(String name, T missing, Function<JsonValue, T> parser) {
     return orElse(missing, () -> read(name).map(parser));
   }
@@ -172,13 +184,15 @@ public final class AgentClient {
     if (status.isEmpty() || !Files.isReadable(file(ServiceMonitor.PRIVATE_STATUS_FILE))) {
       return status;
     }
-    // An earlier version leaves the private one as it is.
+    // An older release does not update the private file, so check that the process IDs match.
     return read(ServiceMonitor.PRIVATE_STATUS_FILE)
         .filter(whole -> whole.member("pid").equals(status.get().member("pid")))
         .or(() -> status);
   }
 
-  /** Lets the agent carry out an order; empty if the command has to do so itself. */
+  /**
+   * Sends a drain request to the daemon; returns empty if the command must apply it itself.
+   */
   public Optional<DrainRequest.Outcome> order(DrainRequest order) {
     return ask(CommandRoutes.DRAIN, order.json()).map(DrainRequest.Outcome::of);
   }
@@ -210,7 +224,9 @@ public final class AgentClient {
     return Optional.empty();
   }
 
-  /** In a folder that all can write, another user may listen in the place of the agent. */
+  /**
+   * Returns whether a socket belongs to root or the daemon's user. In a world-writable directory, another user could impersonate the daemon.
+   */
   private boolean isOfAgent(Path socket) throws IOException {
     Object owner = Files.getAttribute(socket, "unix:uid", LinkOption.NOFOLLOW_LINKS);
     return owner.equals(0)

@@ -26,7 +26,9 @@ import org.jspecify.annotations.Nullable;
  * that stops, and fails beside one that does not. Commands ask {@link AgentClient} about it.
  */
 public final class AgentLock implements AutoCloseable {
-  /** A command may look at the lock at the same moment. */
+  /**
+   * How long to wait for the lock, since another command may be probing it at the same moment.
+   */
   private static final Duration TIMEOUT = Duration.ofMillis(200);
 
   private static final String STOPPING = " stopping";
@@ -42,11 +44,10 @@ public final class AgentLock implements AutoCloseable {
   }
 
   /**
-   * Locks a directory. On a file system without locks this only warns.
-   *
-   * @param log receives a warning, and a line while this waits for another process
+   * Locks a directory. If the file system does not support locks, this only logs a warning.
+   * @param log receives that warning, and a message when this method waits for another process
    * @param stopped whether to give up waiting
-   * @throws FailedException if another process uses the directory and does not stop
+   * @throws FailedException if another process holds the lock and is not shutting down
    */
   public static AgentLock acquire(
       Path confDir, BiConsumer<Level, String> log, BooleanSupplier stopped)
@@ -90,37 +91,47 @@ public final class AgentLock implements AutoCloseable {
     }
   }
 
-  /** Returns the process that another agent has written, and whether it stops. */
+  /**
+   * Returns the content of the lock file: the holder's process ID and, during its shutdown, a marker.
+   */
   private static String read(FileChannel channel) throws IOException {
     ByteBuffer text = ByteBuffer.allocate(40);
     channel.read(text, 0);
     return new String(text.array(), 0, text.position(), US_ASCII).strip();
   }
 
-  /** Writes the process that the message to another agent names. */
+  /**
+   * Writes this process's ID and state to the lock file, for the messages of other processes.
+   */
   private static void write(FileChannel channel, String state) {
     try {
       channel.truncate(0);
       String text = ProcessHandle.current().pid() + state + "\n";
       channel.write(ByteBuffer.wrap(text.getBytes(US_ASCII)), 0);
     } catch (IOException e) {
-      return; // The disk is full; the lock works without it.
+      return; // The disk is full; the lock is effective without the content.
     }
   }
 
-  /** Returns whether this is the lock of a directory. */
+  /**
+   * Returns whether this lock belongs to the given directory.
+   */
   public boolean isOf(Path other) {
     return confDir.equals(other);
   }
 
-  /** Returns whether somebody has removed the file, and the directory is in use again. */
+  /**
+   * Returns whether the lock file has been deleted while the directory is in use again.
+   */
   public boolean isLost() {
     return channel != null
         && Files.notExists(AgentClient.lockFile(confDir))
         && Files.exists(confDir.resolve(StateFile.FOLDER));
   }
 
-  /** Lets the next process wait for the end of this one. */
+  /**
+   * Marks this process as shutting down, so that the next one waits for the lock instead of failing.
+   */
   public void noteStop() {
     if (channel != null) {
       write(channel, STOPPING);
@@ -135,7 +146,7 @@ public final class AgentLock implements AutoCloseable {
         lock.close();
       }
     } catch (IOException e) {
-      return; // The end of the process releases it.
+      return; // The lock is released when the process exits.
     }
   }
 }

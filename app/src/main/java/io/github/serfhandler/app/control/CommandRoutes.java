@@ -16,37 +16,40 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * What {@code agent} answers the commands of its machine at {@code api.socket}. Stateless.
- *
- * <p>Only root and the user of the service get an answer, who may read and change the files anyway.
- * After any other status than 200, a command uses the files, as it does with an earlier version. So
- * these routes are no promised interface; to change one, give it another path.
+ * The routes through which the daemon serves local commands on {@code api.socket}. Stateless.
+ * <p>Only root and the service's user are served, since they can read and change the files anyway. After any status other than 200, a command falls back to the files, as it does with an older daemon. These routes are therefore not a stable interface; to change one, give it a new path.
  */
 public final class CommandRoutes {
-  /** Returns what a status file should have now. */
+  /**
+   * The route that returns the current content of a status file.
+   */
   public static final String STATUS = "/command/status";
 
-  /** The member of that request with the name of the file. */
+  /**
+   * The JSON field of a status request that names the file.
+   */
   public static final String NAME = "name";
 
-  /** Carries out a {@link DrainRequest}. */
+  /**
+   * The route that executes a {@link DrainRequest}.
+   */
   public static final String DRAIN = "/command/drain";
 
-  /** The member of each request with the directory that the command means. */
+  /**
+   * The JSON field of every request that names the command's configuration directory.
+   */
   public static final String CONF_DIR = "confDir";
 
   /**
-   * The member with the time at which the command gives up, in milliseconds since 1970. An agent
-   * that was stopped meanwhile must not drain what a later command has brought back.
+   * The JSON field with the command's deadline, in milliseconds since the epoch. A daemon that was suspended in the meantime must not drain a service that a later command has undrained.
    */
   public static final String UNTIL = "until";
 
   private CommandRoutes() {}
 
   /**
-   * Adds the routes to a server that has a socket.
-   *
-   * @param statuses returns the text of a status file by its name; empty if it has none
+   * Adds the routes to a server that has a Unix socket.
+   * @param statuses returns the content of a status file by name; empty if there is none
    */
   public static void add(
       HttpServer server, LocalServices services, UnaryOperator<String> statuses) {
@@ -56,13 +59,16 @@ public final class CommandRoutes {
   }
 
   private static String drain(JsonValue json, LocalServices services) {
-    synchronized (services) { // The wait for it counts, too.
+    // Check the deadline only after acquiring the lock, so that it covers the wait.
+    synchronized (services) {
       boolean isLate = System.currentTimeMillis() > json.required(UNTIL).asLong();
       return isLate ? "" : services.drainer().apply(DrainRequest.of(json)).json().compact();
     }
   }
 
-  /** Returns a route whose work returns its answer; an empty one if it has none now. */
+  /**
+   * Wraps a function in a request handler. The function returns the response body, or an empty string if it cannot respond at present.
+   */
   private static RequestHandler answer(LocalServices services, Function<JsonValue, String> work) {
     return request -> {
       if (!request.sender().trusted() || request.sender().byToken()) {

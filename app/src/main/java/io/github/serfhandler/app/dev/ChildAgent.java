@@ -14,16 +14,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real {@code serf agent} as a child of this process. Thread-safe.
- *
- * <p>It ends with this process, even after kill -9: it runs under a shell whose standard input the
- * kernel closes when this process is gone. The shell then removes the directory and kills the
- * agent. Both run in a session of their own ({@code setsid}), so that ctrl-c in the terminal
- * reaches only this process: else the agent would leave the cluster while it is still followed.
+ * A real {@code serf agent} that runs as a child of this process. Thread-safe.
+ * <p>The Serf agent exits with this process, even after kill -9. It runs under a shell whose standard input the kernel closes when this process dies; the shell then removes the directory and kills the Serf agent. Both run in their own session ({@code setsid}), so that Ctrl-C in the terminal reaches only this process. Otherwise the Serf agent would leave the cluster while this process is still watching it.
  */
 public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Process process)
     implements AutoCloseable {
-  // A background command loses its standard input, hence descriptor 3.
+  // A background command loses its standard input, so the script duplicates it as descriptor 3.
   private static final String SCRIPT =
       """
       directory=$1
@@ -45,11 +41,9 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
       """;
 
   /**
-   * Starts an agent, which does not answer yet.
-   *
+   * Starts a Serf agent without waiting for it to be ready.
    * @param config the text of its configuration file
-   * @param directory for that file and the log; readable only for this user, since the
-   *     configuration has a secret key
+   * @param directory holds that file and the log; it must be readable only by this user, since the configuration contains a secret key
    */
   static ChildAgent start(
       Path serf,
@@ -66,9 +60,8 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
   }
 
   /**
-   * Starts a program that ends with this process.
-   *
-   * @param directory removed at its end
+   * Starts a program that exits with this process.
+   * @param directory removed when the program is stopped
    */
   static Process start(
       List<String> program, Path directory, Path log, Map<String, String> environment)
@@ -86,9 +79,8 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
 
   /**
    * Returns the text of a file for {@code serf agent -config-file}.
-   *
-   * @param encryptKey gossip key; no agent without it can join, not even by accident
-   * @param join gossip address of another agent; null for the first
+   * @param encryptKey the gossip key, which keeps other Serf agents from joining by accident
+   * @param join the gossip address of another Serf agent; null for the first one
    */
   static String config(
       String name,
@@ -107,14 +99,16 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
         .put("profile", "local")
         .put("log_level", "info")
         .put("tags", tags.build())
-        // With start_join, the agent would end if the first attempt fails.
+        // With start_join, the Serf agent would exit if the first attempt failed.
         .put("retry_join", JsonArray.ofTexts(join == null ? List.of() : List.of(address(join))))
         .put("retry_interval", "1s")
         .build()
         .indented();
   }
 
-  /** Returns an address as Serf's files and flags have it. */
+  /**
+   * Formats an address for Serf's configuration files and flags.
+   */
   static String address(InetSocketAddress address) {
     String host = address.getAddress().getHostAddress();
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + address.getPort();
@@ -125,33 +119,39 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
     return address(rpcAddr);
   }
 
-  /** Waits for the end of the agent; returns false after the timeout. */
+  /**
+   * Waits for the Serf agent to exit; returns false on timeout.
+   */
   boolean awaitEnd(long millis) throws InterruptedException {
     return process.waitFor(millis, TimeUnit.MILLISECONDS);
   }
 
   /**
-   * Returns whether the agent listens for RPC. Serf logs this line after it has opened the port
-   * (startAgent in command.go, 0.8.2 to 0.10.2). A connection proves less: another program may have
-   * opened the port first.
+   * Returns whether the Serf agent is listening for RPC. Serf logs this line after it has opened the port (startAgent in command.go, 0.8.2 to 0.10.2). A test connection would be less reliable, because another program may have opened the port first.
    */
   boolean isRunning() throws IOException {
     return Files.readString(log).contains("Serf agent running!");
   }
 
-  /** Returns the last line of the log, which says why the agent ended. */
+  /**
+   * Returns the last line of the log, which says why the Serf agent exited.
+   */
   String lastLogLine() throws IOException {
     String text = Files.readString(log).strip();
     return text.isEmpty() ? "its log is empty" : text.substring(text.lastIndexOf('\n') + 1).strip();
   }
 
-  /** Ends the agent and removes the directory, within some 5 seconds. */
+  /**
+   * Stops the Serf agent and removes the directory, within about 5 seconds.
+   */
   @Override
   public void close() {
     end(process);
   }
 
-  /** Ends a program that {@link #start} has started. */
+  /**
+   * Stops a program started by {@link #start}.
+   */
   static void end(Process process) {
     try {
       process.getOutputStream().close();
@@ -159,7 +159,7 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
         return;
       }
     } catch (IOException e) {
-      // Killed below.
+      // The process is killed below.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -22,17 +22,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A private cluster of 1 to 9 real Serf agents on the loopback interface. Thread-safe.
- *
- * <p>It is isolated from every other Serf agent: the RPC ports are free ones from 17373 on, never
- * Serf's 7373, where other programs expect the agent of this machine. Each agent gossips on a
- * loopback address of its own ({@code 127.0.0.11} and on), without mDNS, with a key that only this
- * cluster has.
- *
- * <p>Configurations and logs are in a directory for temporary files that only this user can read.
- * {@link #close} removes it.
+ * <p>It is isolated from every other Serf agent. Its RPC ports are free ports from 17373 upwards, never Serf's 7373, where other programs expect this machine's Serf agent. Each Serf agent gossips on its own loopback address ({@code 127.0.0.11} and up), without mDNS, and with a key unique to this cluster.
+ * <p>Configuration files and logs are kept in a temporary directory that only this user can read. {@link #close} removes it.
  */
 public final class DevCluster implements AutoCloseable {
-  /** The RPC port of the first agent, if it is free. */
+  /**
+   * The preferred RPC port of the first Serf agent.
+   */
   public static final int FIRST_RPC_PORT = 17373;
 
   private static final int FIRST_GOSSIP_PORT = 17946;
@@ -63,15 +59,13 @@ public final class DevCluster implements AutoCloseable {
   }
 
   /**
-   * Starts the agents and waits until all of them run. Connects to no other agent.
-   *
-   * @param rpcAddr RPC address of the first agent, unresolved or not; by default a free port
-   * @param nodes number of agents, 1 to 9
-   * @param timeout for the start of all agents
-   * @param environment environment variables, to find programs
+   * Starts the Serf agents and waits until all of them are running. Connects to no other Serf agent.
+   * @param rpcAddr the RPC address of the first Serf agent, resolved or not; by default a free port
+   * @param nodes the number of Serf agents, 1 to 9
+   * @param timeout the total time allowed for starting all of them
+   * @param environment the environment variables used to find programs
    * @param cancelled whether to give up
-   * @throws IOException if they cannot be started; the message is one line with the remedy. Nothing
-   *     is left running then.
+   * @throws IOException if they cannot be started; the message is one line with the remedy, and nothing is left running
    */
   public static DevCluster start(
       Optional<InetSocketAddress> rpcAddr,
@@ -101,10 +95,9 @@ public final class DevCluster implements AutoCloseable {
   }
 
   /**
-   * Starts serf-handler beside all agents but the first, which this process follows itself.
-   *
-   * @param launcher the program; it is looked for in the present directory
-   * @param environment the only variables that it gets
+   * Starts serf-handler beside every Serf agent except the first, which this process serves itself.
+   * @param launcher the program, resolved against the current directory
+   * @param environment the only variables that it receives
    */
   public void startHandlers(String launcher, Map<String, String> environment) throws IOException {
     for (ChildAgent node : agents.subList(1, agents.size())) {
@@ -121,7 +114,9 @@ public final class DevCluster implements AutoCloseable {
     }
   }
 
-  /** Returns the agents, the first one first. */
+  /**
+   * Returns the Serf agents in start order.
+   */
   public List<ChildAgent> nodes() {
     return List.copyOf(agents);
   }
@@ -130,12 +125,16 @@ public final class DevCluster implements AutoCloseable {
     return directory;
   }
 
-  /** Returns the process of the first agent, which ends when the agent does. */
+  /**
+   * Returns the wrapper process of the first Serf agent, which exits when that agent does.
+   */
   public Process first() {
     return agents.get(0).process();
   }
 
-  /** Stops all agents and removes their files. */
+  /**
+   * Stops all Serf agents and removes their files.
+   */
   @Override
   public void close() {
     handlers.forEach(ChildAgent::end);
@@ -143,14 +142,17 @@ public final class DevCluster implements AutoCloseable {
       agents.get(i).close();
     }
     agents.clear();
-    try (Stream<Path> files = Files.walk(directory)) { // Of programs that ended by themselves.
+    // Remove the files left by programs that exited on their own.
+    try (Stream<Path> files = Files.walk(directory)) {
       files.sorted(Comparator.reverseOrder()).forEach(file -> file.toFile().delete());
     } catch (IOException | UncheckedIOException e) {
-      return; // The programs have removed them.
+      return; // The programs have already removed the files.
     }
   }
 
-  /** Starts an agent at the address, or else at a free port from this one on; returns its port. */
+  /**
+   * Starts a Serf agent at the wanted address, or else at the first free port from {@code port} upwards. Returns its RPC port.
+   */
   private int startAgent(int number, @Nullable InetSocketAddress wanted, int port)
       throws IOException, InterruptedException {
     InetSocketAddress rpc = wanted != null ? wanted : freeAddress(loopback(1), port);
@@ -169,7 +171,7 @@ public final class DevCluster implements AutoCloseable {
           && !isLate
           && agent.lastLogLine().contains("already in use")
           && (wanted == null || isFree(wanted))) {
-        // Another program took a port since it was found free.
+        // Another program took a port after it was found to be free.
         agents.remove(agent);
         agent.close();
         return startAgent(number, wanted, port);

@@ -43,15 +43,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All problems that can be seen from this node: those that its resident agent knows, and what the
- * Serf agent and the other nodes answer. Immutable.
- *
- * @param problems the worst first
+ * All problems visible from this node: those that the local daemon knows, and those derived from the responses of the Serf agent and the other nodes. Immutable.
+ * @param problems the problems, the most severe first
  * @param nodes the number of alive nodes
  * @param services the number of services in the cluster
- * @param handlers the number of nodes where serf-handler answers
- * @param rollouts the versions of configuration that are on their way
- * @param uses what the users of services see
+ * @param handlers the number of nodes on which serf-handler responds
+ * @param rollouts the rolling updates in progress
+ * @param uses the results of the consumers' reachability checks
  */
 public record ClusterReport(
     List<Problem> problems,
@@ -65,22 +63,25 @@ public record ClusterReport(
     rollouts = List.copyOf(rollouts);
   }
 
-  /** Returns the same with other problems. */
+  /**
+   * Returns a copy with different problems.
+   */
   public ClusterReport with(List<Problem> others) {
     return new ClusterReport(others, nodes, services, handlers, rollouts, uses);
   }
 
-  /** Returns whether it has nothing worse than notes. */
+  /**
+   * Returns whether no problem is more severe than a note.
+   */
   public boolean isWell() {
     return problems.stream().allMatch(Problem::isNote);
   }
 
   /**
-   * Asks all who know something, and has the users of services connect to them.
-   *
-   * @param isResident whether the agent runs
-   * @param proof how old their connections may be; empty for any age
-   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not answer
+   * Builds a report by querying the daemon, the Serf agent and the other nodes, and requests reachability checks from consumers.
+   * @param isResident whether the local daemon is running
+   * @param proof the maximum age of the reachability checks; empty for any age
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   public static ClusterReport read(
       Settings settings, AgentClient agent, boolean isResident, Optional<Duration> proof) {
@@ -115,7 +116,8 @@ public record ClusterReport(
       Evidence evidence = new Evidence(reasons.join(), latest, status.isFailedForOthers(self));
       List<Problem> found = new ArrayList<>(ClusterProblems.of(snapshot, evidence, now));
       List<Problem> own = new ArrayList<>(own(saved, status.answers().get(self)));
-      own.removeIf(one -> one.kind() == Kind.REACH); // Its file has what others see, too.
+      // The daemon's status file also includes other nodes' reachability problems.
+      own.removeIf(one -> one.kind() == Kind.REACH);
       List<Problem> told = new ArrayList<>(status.problems(snapshot));
       told.addAll(unreached(status.answers().get(self), self));
       found.addAll(uses.judge(told));
@@ -144,9 +146,8 @@ public record ClusterReport(
   }
 
   /**
-   * Asks the nodes where serf-handler is known to run what they see of some services.
-   *
-   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not answer
+   * Queries the nodes known to run serf-handler for their reachability results for some services.
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   public static ConsumerReports uses(
       Settings settings, SerfClient client, Catalog members, Set<String> services) {
@@ -157,7 +158,7 @@ public record ClusterReport(
             .map(Node::name)
             .filter(name -> known.hasHandler(name) || name.equals(known.self()))
             .collect(Collectors.toSet());
-    // It is an addition to another answer, which must not wait long for a node that is silent.
+    // The result only supplements other output, so do not wait long for a silent node.
     Duration timeout = Duration.ofSeconds(String.valueOf(nodes.size()).length());
     return ConsumerReports.ask(
         new ClusterQuery(client, nodes),
@@ -166,8 +167,7 @@ public record ClusterReport(
   }
 
   /**
-   * Asks nodes why services are out of service there. Somebody may have set the tag {@code down} on
-   * a node that has only Serf.
+   * Queries nodes for the reasons why their services are down. A node that runs only the Serf agent may have had its {@code down} tag set manually.
    */
   public static DownReasons reasons(
       Settings settings, SerfClient client, Collection<String> nodes) {
@@ -180,12 +180,16 @@ public record ClusterReport(
         client, nodes, SerfOnlyNodes.find(client, self, members, knownNodes(settings)));
   }
 
-  /** Returns the nodes that the resident agent of this node knows; none if it has saved none. */
+  /**
+   * Returns the node list that the local daemon has saved; empty if there is none.
+   */
   public static KnownNodes knownNodes(Settings settings) {
     return new AgentClient(settings).saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse);
   }
 
-  /** Asks why instances are out of service, while the caller goes on. */
+  /**
+   * Asynchronously queries the nodes for the reasons why instances are down.
+   */
   private static CompletableFuture<DownReasons> reasons(
       SerfClient client, Snapshot snapshot, Set<String> serfOnly) {
     List<String> down =
@@ -196,10 +200,13 @@ public record ClusterReport(
     return down.isEmpty()
         ? completedFuture(DownReasons.NONE)
         : supplyAsync(() -> ReasonQueries.ask(client, down, serfOnly))
-            .exceptionally(e -> DownReasons.NONE); // The other query says that Serf is away.
+            // The status query reports it if the Serf agent is unavailable.
+            .exceptionally(e -> DownReasons.NONE);
   }
 
-  /** Returns the services that the resident agent of this node does not reach. */
+  /**
+   * Returns the local daemon's reachability problems.
+   */
   private static List<Problem> unreached(@Nullable NodeStatus answer, String self) {
     return (answer == null ? List.<Problem>of() : answer.problems())
         .stream()
@@ -213,10 +220,8 @@ public record ClusterReport(
   }
 
   /**
-   * Returns what the resident agent says of this node. Its status has the whole texts, but is old
-   * if it comes from the file, and the disk is full.
-   *
-   * @param answer null if it has not answered
+   * Merges the local daemon's query response with its saved status. The saved status has the full texts, but may be stale if it comes from the file and the disk is full.
+   * @param answer null if the daemon did not respond
    */
   private static List<Problem> own(List<Problem> saved, @Nullable NodeStatus answer) {
     if (answer == null) {
@@ -227,7 +232,7 @@ public record ClusterReport(
     List<Problem> own = new ArrayList<>(answer.problems());
     own.removeIf(one -> before.contains(one.text()));
     for (Problem problem : saved) {
-      // The answer may be cut, and leaves out what the agent knows from the members.
+      // The response may be truncated, and omits problems that the daemon derives from the member list.
       if (now.contains(problem.text()) || answer.others() > 0 || problem.kind() == Kind.GUARD) {
         own.add(problem);
       }
@@ -239,7 +244,9 @@ public record ClusterReport(
     return problems.stream().map(Problem::text).collect(Collectors.toSet());
   }
 
-  /** Returns whether only the resident agent knows a problem of this node. */
+  /**
+   * Returns whether a problem of this node is known only to the local daemon.
+   */
   private static boolean isNew(Problem own, String self, List<Problem> found) {
     return (own.nodes().isEmpty() || own.nodes().contains(self))
         && found.stream()

@@ -18,13 +18,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * What is wrong around a resident process: its disk is nearly full, its settings file has changed,
- * or names programs that do not exist. One thread looks, any may ask.
+ * Detects problems in the environment of a long-running process: a nearly full disk, a changed settings file, or configured programs that do not exist. One thread updates it, and any thread may read the results.
  */
 public final class MachineProblems {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** Programs seldom disappear; if some have, the next look is sooner. */
+  /**
+   * Interval between checks for missing programs, which rarely disappear. While some are missing, the check runs more often.
+   */
   private static final long PROGRAMS_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final long MIN_MEBIBYTES = 16;
@@ -41,7 +42,9 @@ public final class MachineProblems {
 
   private final Optional<Path> settingsFile;
 
-  /** The settings file, and those with secrets, with the versions that the process has read. */
+  /**
+   * The settings file and the secret files, with the versions that this process has read.
+   */
   private final Map<Path, String> read = new LinkedHashMap<>();
 
   private long next = System.nanoTime();
@@ -54,9 +57,8 @@ public final class MachineProblems {
   private final List<Problem> failures;
 
   /**
-   * Creates one for a process with these settings.
-   *
-   * @param missing finds programs of the settings that cannot run
+   * Creates the checks for a process with these settings.
+   * @param missing finds the configured programs that cannot run
    */
   public MachineProblems(Settings settings, Supplier<List<String>> missing) {
     this.missing = missing;
@@ -95,12 +97,16 @@ public final class MachineProblems {
     }
   }
 
-  /** Returns what is wrong with the disk of the configuration directory. */
+  /**
+   * Returns the problems with the configuration directory's disk.
+   */
   public List<Problem> disk() {
     return disk;
   }
 
-  /** Returns which programs of the settings cannot run when they are needed. */
+  /**
+   * Returns a problem if configured programs cannot run.
+   */
   public List<Problem> programs() {
     return programs;
   }
@@ -117,23 +123,29 @@ public final class MachineProblems {
                 .because(Names.of(missing, "; ", MAX_SHOWN)));
   }
 
-  /** Returns which parts of the settings had no effect from the start on. */
+  /**
+   * Returns the problems for settings that have had no effect since they were loaded.
+   */
   public List<Problem> failures() {
     return failures;
   }
 
-  /** Returns whether the settings file is not the one that the process has read. */
+  /**
+   * Returns a problem if the settings file or a secret file has changed since this process read it.
+   */
   public List<Problem> settings() {
     return settings;
   }
 
-  /** Looks for space, and whether this user may write. */
+  /**
+   * Checks the free space, and whether this user may write to the directory.
+   */
   public static List<Problem> disk(Path confDir) {
     List<Problem> found = new ArrayList<>(0);
     // Not Files.getFileStore: in a chroot it does not find the root's mount point.
     long free = confDir.toFile().getUsableSpace() >> 20;
     if (!Files.isDirectory(confDir)) {
-      return found; // It is made by the first file.
+      return found; // The directory is created when the first file is written.
     } else if (!Files.isWritable(confDir)) {
       found.add(
           Problem.critical(
@@ -165,7 +177,9 @@ public final class MachineProblems {
         .toList();
   }
 
-  /** Returns the files that are not as the process has read them. */
+  /**
+   * Returns the files that have changed since this process read them.
+   */
   private List<Path> changed() {
     List<Path> changed = new ArrayList<>(0);
     read.forEach(

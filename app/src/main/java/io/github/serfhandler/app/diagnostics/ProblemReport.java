@@ -7,8 +7,7 @@ import io.github.serfhandler.problem.ProblemList;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Looks at the problems of a resident agent every second, and writes them for {@code status} and
- * {@code doctor}. Confined to the thread that follows the Serf agent.
+ * Evaluates the daemon's problems every second and writes them to a status file for {@code status} and {@code doctor}. Confined to the thread that polls the Serf agent.
  */
 public final class ProblemReport implements SnapshotListener {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -18,7 +17,9 @@ public final class ProblemReport implements SnapshotListener {
   private String self = "";
   private long next = System.nanoTime();
 
-  /** Continues the file of an earlier process. */
+  /**
+   * Creates the report and restores the problems that a previous process saved in the file.
+   */
   public ProblemReport(ProblemList problems, StateFile file) {
     this.problems = problems;
     this.file = file;

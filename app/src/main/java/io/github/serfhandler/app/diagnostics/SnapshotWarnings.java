@@ -36,25 +36,30 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds products, services and roles that the settings name and the cluster does not have, and what
- * files leave out. Confined to one thread.
+ * Finds products, services and roles that are named in the settings but do not exist in the cluster, and services that generated files omit. Confined to one thread.
  */
 public final class SnapshotWarnings implements Function<Snapshot, List<String>> {
-  /** The last words of the tags of a service, {@code PRODUCT.SERVICE.WORD}. */
+  /**
+   * The valid last components of a service tag, {@code PRODUCT.SERVICE.WORD}.
+   */
   private static final List<String> SERVICE_TAGS =
       List.of("service_port", "addr", "weight", "check");
 
-  /** Tags of a node, and what people write instead of {@code svc}. */
+  /**
+   * The valid node tags, plus common mistakes for {@code svc}.
+   */
   private static final List<String> NODE_TAGS = List.of("products", "svc", "service", "services");
 
   private final Settings settings;
   private final List<FileSpec> files;
 
-  /** Services that had an instance since the start. */
+  /**
+   * The services that have had an instance since startup.
+   */
   private final Set<String> seen = new HashSet<>();
 
   /**
-   * Products and roles that a node had since the start: the last one may have failed or changed.
+   * The products that any node has had since startup; {@code roles} is the equivalent for roles. They are kept because their last node may have failed or changed.
    */
   private final Set<String> products = new TreeSet<>();
 
@@ -73,7 +78,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
 
   /** Returns one line for each problem, with a remedy. */
   @Override
-  @SuppressWarnings("ReferenceEquality") // Unchanged snapshots are the same object.
+  @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   public List<String> apply(Snapshot snapshot) {
     List<Set<String>> requested = files.stream().map(file -> file.renderer().requested()).toList();
     if (snapshot != last || !requested.equals(lastRequested)) {
@@ -107,7 +112,9 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     return found;
   }
 
-  /** Returns only those about names in the settings. */
+  /**
+   * Returns only the warnings about names in the settings.
+   */
   public List<String> ofSettings(Snapshot snapshot) {
     warnings = new LinkedHashSet<>();
     last = null;
@@ -125,7 +132,9 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     checkFiles(snapshot);
   }
 
-  /** The first instance of a new product is no mistake, unless its name looks misspelt. */
+  /**
+   * Warns if the product of a local service looks misspelt. An unknown product alone is not a mistake, since this may be its first instance.
+   */
   private void checkServices(Snapshot snapshot) {
     Set<String> known = new TreeSet<>();
     for (Node node : snapshot.catalog().nodes()) {
@@ -152,7 +161,9 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     warnings.add(format.formatted(values));
   }
 
-  /** The products that only an earlier value of the tag named are still shown. */
+  /**
+   * Warns if the files still show products that only an earlier value of the products tag named.
+   */
   private void checkTag(Snapshot snapshot) {
     Optional<Node> self = snapshot.catalog().node(snapshot.self());
     if (settings.get(SettingsTable.PRODUCTS).isPresent() || self.isEmpty()) {
@@ -178,7 +189,8 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
           && snapshot.catalog().nodes().stream()
               .noneMatch(
                   node -> !node.name().equals(self.name()) && node.products().contains(product))) {
-        for (String other : snapshot.catalog().products()) { // shop1 beside shop2 is no mistake.
+        // Warn only about differences in case: shop1 beside shop2 is not a mistake.
+        for (String other : snapshot.catalog().products()) {
           if (other.equalsIgnoreCase(product) && !other.equals(product)) {
             warn(
                 "the tag products of this node: no other node belongs to the product %s%s",
@@ -189,7 +201,9 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     }
   }
 
-  /** Finds tags such as {@code product} and {@code service}. */
+  /**
+   * Finds misspelt node tags, such as {@code product} and {@code service}.
+   */
   private void checkNodeTags(Node self) {
     for (String tag : new TreeSet<>(self.tags().keySet())) {
       boolean hasServices = self.member().tag(tag).indexOf('/') > 0;
@@ -204,7 +218,9 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     warn("the tag %s of this node has no effect%s", SafeText.escape(tag), Nearest.ask(meant));
   }
 
-  /** Finds tags such as {@code shop.web.wieght}. */
+  /**
+   * Finds misspelt service tags, such as {@code shop.web.wieght}.
+   */
   private void checkServiceTags(Node self) {
     for (ServiceRegistration service : self.services()) {
       String prefix = service.product() + "." + service.service() + ".";
@@ -235,7 +251,9 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     }
   }
 
-  /** Whether a node belongs to a product, or did so before. */
+  /**
+   * Returns whether any node belongs or has belonged to a product, and warns if not.
+   */
   private boolean isKnown(Object place, String product) {
     if (product.equals(ProductSubscription.ALL) || products.contains(product)) {
       return true;
@@ -246,7 +264,9 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     return false;
   }
 
-  /** Settings may be the same on all nodes, so a role that another node has is no mistake. */
+  /**
+   * Warns about scripts for a role that no node has. Another node's role is fine, because all nodes may share the same settings.
+   */
   private void checkRoles() {
     for (ScriptSpec script : settings.value(SettingsTable.HANDLERS_SCRIPTS)) {
       if (!roles.contains(script.role())) {
@@ -260,7 +280,9 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     }
   }
 
-  /** Settings may be the same on all nodes, so a rule may be for a product of others. */
+  /**
+   * Warns about rules that match no known product or have a misspelt key. Another node's product is fine, because all nodes may share the same settings.
+   */
   private void checkRules() {
     List<Rule> rules = settings.value(SettingsTable.CONFIG_RULES);
     if (rules.isEmpty()) {
@@ -281,14 +303,16 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
             origin, name, name.substring(0, name.length() - ".json".length()));
       } else if (name.indexOf('*') < 0 && !keys.contains(name)) {
         String hint = Nearest.hint(name, keys);
-        if (!hint.isEmpty()) { // Otherwise it may be published later.
+        if (!hint.isEmpty()) { // Without a similar name, the key may simply be published later.
           warn("%s%s: there is no such key%s", origin, name, hint);
         }
       }
     }
   }
 
-  /** Returns the names of the configuration that this node has. */
+  /**
+   * Returns the names of the configuration keys on this node.
+   */
   private List<String> keys() {
     FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
     return new PublishedConfig(settings.configDirs(), store).names();
@@ -349,7 +373,9 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     omissions = List.copyOf(omitted);
   }
 
-  /** Finds a misspelt key; another one may be published later. */
+  /**
+   * Warns about a key that looks misspelt. Any other missing key may be published later.
+   */
   private void checkKey(String place, String name) {
     List<String> keys = keys();
     if (!keys.contains(name)) {
@@ -359,7 +385,9 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     }
   }
 
-  /** Whether this node sees the product of a file. */
+  /**
+   * Returns whether this node sees a product, and warns if not.
+   */
   private boolean sees(String place, String product, Snapshot snapshot) {
     if (snapshot.subscription().sees(product)) {
       return true;
@@ -374,9 +402,8 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
   }
 
   /**
-   * Warns of a service that this node does not see.
-   *
-   * @param optional whether that is only a problem if the name looks misspelt
+   * Warns about a service that this node does not see.
+   * @param optional whether to warn about a missing service only if its name looks misspelt
    */
   private void checkService(
       String place, String product, String service, boolean optional, Snapshot snapshot) {
@@ -402,7 +429,9 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     }
   }
 
-  /** What to do about a name that is not among those that are known, with a semicolon before it. */
+  /**
+   * Returns the remedy for an unknown name, with a leading semicolon.
+   */
   public static String remedy(String name, List<String> known) {
     String hint = Nearest.hint(name, known);
     return hint.isEmpty() ? "; check the name" : hint;

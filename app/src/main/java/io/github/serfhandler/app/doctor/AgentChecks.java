@@ -20,10 +20,14 @@ import java.util.Optional;
 final class AgentChecks {
   private AgentChecks() {}
 
-  /** What the agent knows. Immutable. */
+  /**
+   * The Serf agent's statistics and member list. Immutable.
+   */
   record Report(AgentStats stats, List<Member> members) {}
 
-  /** Checks the agent; returns nothing if it does not answer. */
+  /**
+   * Checks the Serf agent; returns empty if it does not respond.
+   */
   static Optional<Report> run(Settings settings, Findings found) {
     try (SerfClient client = SerfClient.connect(Factories.options(settings))) {
       Report report = new Report(client.stats(), client.members());
@@ -41,7 +45,8 @@ final class AgentChecks {
               ? "the present one is from " + settings.origin(SettingsTable.RPC_AUTH)
               : "put it in a file and use --rpc-auth-file");
     } catch (SerfException e) {
-      found.fail("agent", String.valueOf(e.getMessage()), ""); // With address, reason and remedy.
+      // The message already includes the address, reason and remedy.
+      found.fail("agent", String.valueOf(e.getMessage()), "");
     }
     return Optional.empty();
   }
@@ -68,7 +73,9 @@ final class AgentChecks {
     }
   }
 
-  /** Shows the members, unless something is wrong with them. */
+  /**
+   * Reports the member counts, unless a node problem has already been reported.
+   */
   static void cluster(Report report, Findings found) {
     if (!found.hasSubject(Problem.Kind.NODE.word())) {
       long alive =

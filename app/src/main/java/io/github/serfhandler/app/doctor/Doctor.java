@@ -16,7 +16,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongPredicate;
 
-/** Runs all checks one after the other, within seconds. Not thread-safe. */
+/**
+ * Runs all {@code doctor} checks in sequence, which takes a few seconds. Not thread-safe.
+ */
 public final class Doctor {
   private final Settings settings;
   private final ConfigStore configuration;
@@ -28,8 +30,7 @@ public final class Doctor {
 
   /**
    * Creates a doctor.
-   *
-   * @param isAgent returns whether the agent that had this process ID still runs
+   * @param isAgent returns whether the daemon with the given process ID is still running
    */
   public Doctor(
       Settings settings,
@@ -45,7 +46,9 @@ public final class Doctor {
     this.resident = new AgentClient(settings);
   }
 
-  /** Runs the checks; what others depend on comes first. */
+  /**
+   * Runs the checks, prerequisites first.
+   */
   public List<Findings.Check> examine() {
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     found.ok("java", "version " + Runtime.version());
@@ -90,7 +93,7 @@ public final class Doctor {
     run("directory", () -> FileChecks.directory(confDir, found));
     report.ifPresent(
         agent -> run("files", () -> FileChecks.files(settings, configuration, agent, found)));
-    // It may have been started in the same moment as the doctor, and has opened no port yet.
+    // The daemon may have started together with this command and not opened its ports yet.
     awaitStart();
     run("api", () -> MachineChecks.api(settings, found));
     run("network", () -> MachineChecks.network(settings, found));
@@ -109,7 +112,9 @@ public final class Doctor {
                 settings, resident, isAgent, () -> MachineChecks.hasPorts(settings)));
   }
 
-  /** Runs a check; an exception is a finding, so that the other checks still run. */
+  /**
+   * Runs one check. An exception becomes a finding, so that the other checks still run.
+   */
   private void run(String subject, Runnable check) {
     try {
       check.run();

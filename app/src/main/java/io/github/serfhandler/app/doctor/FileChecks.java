@@ -50,22 +50,26 @@ final class FileChecks {
             directory + " is not writable for this user",
             "use sudo; only if the agent runs as this user, change its owner or mode");
       }
-      // Not Files.getFileStore: in a chroot it does not find the root's mount point.
+      // Avoid Files.getFileStore, which cannot find the root's mount point in a chroot.
       long free = directory.toFile().getUsableSpace() >> 20;
       if (free >= MIN_MEBIBYTES) {
         found.ok("disk space", free + " MiB free");
-      } else if (!found.mentions(" MiB free")) { // Otherwise the agent has seen it, too.
+      // Skip the warning if the daemon has already reported it.
+      } else if (!found.mentions(" MiB free")) {
         found.warn("disk space", free + " MiB free", "make room; a full disk keeps the old files");
       }
       owners(directory, found);
     }
   }
 
-  /** Finds files that the owner of the directory, the user of the service, cannot use. */
+  /**
+   * Finds files that the service's user, taken to be the owner of the directory, cannot access.
+   */
   static void owners(Path directory, Findings found) {
     try (Stream<Path> files = Files.walk(directory.toRealPath(), MAX_DEPTH)) {
       if (Files.getPosixFilePermissions(directory).contains(PosixFilePermission.OTHERS_WRITE)) {
-        return; // The service may have another user, as in a container.
+        // The directory is world-writable, so the service may run as another user, as in a container.
+        return;
       }
       String user = Files.getOwner(directory).getName();
       int uid = number(directory, "uid");
@@ -87,7 +91,9 @@ final class FileChecks {
     }
   }
 
-  /** Whether a user who does not share a group with others can read a file or use a directory. */
+  /**
+   * Returns whether a user can read a file or fully access a directory, ignoring group permissions.
+   */
   private static boolean isUsable(Path file, int uid) {
     try {
       int needed = Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS) ? 7 : 4;
@@ -138,7 +144,7 @@ final class FileChecks {
         found.fail("files", String.valueOf(e.getMessage()), "");
       }
     }
-    // After the files: a template knows now which names it asks for.
+    // This must follow the rendering, which reveals the names that a template looks up.
     for (String warning : new SnapshotWarnings(settings, files).apply(snapshot)) {
       found.warn("files", warning, "");
     }
@@ -147,7 +153,7 @@ final class FileChecks {
   private static void compare(FileSpec spec, FilePreview preview, Findings found) {
     Path file = spec.path();
     if (spec.renderer().wantsDistances()) {
-      // Measuring them takes a call for each node.
+      // Skip the comparison, because measuring distances takes one RPC call per node.
       found.ok(
           "files",
           file + " depends on network distances; compare it with: serf-handler render --dry-run");
@@ -157,7 +163,7 @@ final class FileChecks {
       found.ok("files", file + " is current");
     } else if (found.mentions(file.getFileName() + " is out of date")
         || found.mentions(file + ": ")) {
-      return; // The agent has reported why it cannot update the file.
+      return; // The daemon has already reported why it cannot update the file.
     } else if (!preview.exists()) {
       found.warn("files", file + " does not exist yet", "run: serf-handler members");
     } else {

@@ -4,17 +4,27 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Collects the findings of checks in order, each problem once. Not thread-safe. */
+/**
+ * Collects the findings of checks in order, dropping duplicate problems. Not thread-safe.
+ */
 public final class Findings {
   private final List<Check> list = new ArrayList<>();
 
-  /** How good a finding is. */
+  /**
+   * The severity of a finding.
+   */
   public enum Result {
-    /** Nothing has to be done. */
+    /**
+     * No action is needed.
+     */
     OK,
-    /** It works, but may stop working. */
+    /**
+     * The subject is functional, but at risk.
+     */
     WARN,
-    /** It does not work. */
+    /**
+     * The subject is not functional.
+     */
     FAIL;
 
     public String word() {
@@ -61,12 +71,16 @@ public final class Findings {
     }
   }
 
-  /** Returns whether something was found about a subject. */
+  /**
+   * Returns whether there is a finding about a subject.
+   */
   boolean hasSubject(String subject) {
     return list.stream().anyMatch(check -> check.subject().equals(subject));
   }
 
-  /** Returns whether this was found. */
+  /**
+   * Returns whether there is a finding with exactly this text.
+   */
   boolean has(String finding) {
     return list.stream().anyMatch(check -> check.finding().equals(finding));
   }

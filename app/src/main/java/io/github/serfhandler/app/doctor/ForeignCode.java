@@ -21,12 +21,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Finds programs, templates and handler jars in the settings that a user other than root and the
- * daemon's own can change. That user can act with the daemon's privileges. Not thread-safe.
- *
- * <p>Of a command it checks the program, and the script if the program is a common interpreter. Of
- * shell text it checks each command that begins with a plain name. It does not follow what a script
- * calls or a template includes.
+ * Finds programs, templates and handler jars named in the settings that are writable by a user other than root or the daemon's user. Such a user can act with the daemon's privileges. Not thread-safe.
+ * <p>For a command, it checks the program, and also the script if the program is a common interpreter. For shell text, it checks each command that begins with a plain name. It does not follow what a script calls or a template includes.
  */
 final class ForeignCode {
   private static final Pattern INTERPRETER =
@@ -39,14 +35,18 @@ final class ForeignCode {
   private final int user;
   private final Findings found;
 
-  /** Creates the check for a daemon that runs as the user with this number. */
+  /**
+   * Creates the check for a daemon that runs with the given user ID.
+   */
   ForeignCode(Map<String, String> environment, int user, Findings found) {
     this.environment = environment;
     this.user = user;
     this.found = found;
   }
 
-  /** Checks for the user of the running daemon, or else the owner of its directory. */
+  /**
+   * Runs the check for the running daemon's user, or else for the owner of its directory.
+   */
   static void run(Settings settings, Map<String, String> environment, Findings found) {
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     int own = FileRights.owner(Path.of("/proc/self")).orElse(0);
@@ -79,7 +79,7 @@ final class ForeignCode {
         program("reload of " + file, file.reload());
       }
     } catch (SettingsException e) {
-      // The check of the files reports it.
+      // The files check reports this error.
     }
   }
 

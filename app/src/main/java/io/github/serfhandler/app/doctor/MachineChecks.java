@@ -35,7 +35,9 @@ import java.util.stream.Stream;
 final class MachineChecks {
   private static final Instant OLDEST = Instant.parse("2026-01-01T00:00:00Z");
 
-  /** The agent has told why. */
+  /**
+   * Start of the finding with which the daemon reports that it cannot open a port.
+   */
   private static final String CANNOT_LISTEN = "cannot listen at ";
 
   private static final int CONNECT_MILLIS = 2000;
@@ -52,7 +54,9 @@ final class MachineChecks {
             .orElse("not installed; only agent --dev needs it"));
   }
 
-  /** Finds services that run now, and will be missing after a reboot. */
+  /**
+   * Finds systemd services that are running but are not enabled at boot.
+   */
   static void boot(Path root, Findings found) {
     for (String unit : List.of("serf", "serf-handler")) {
       Path group = root.resolve("sys/fs/cgroup/system.slice/" + unit + ".service");
@@ -72,7 +76,7 @@ final class MachineChecks {
               folder.toString().endsWith(".wants")
                   && Files.isSymbolicLink(folder.resolve(unit + ".service")));
     } catch (IOException e) {
-      return true; // Not systemd as we know it.
+      return true; // There is no standard systemd layout, so do not warn.
     }
   }
 
@@ -90,7 +94,9 @@ final class MachineChecks {
     }
   }
 
-  /** Checks that serf-handler answers at the port of the HTTP API if the settings open it. */
+  /**
+   * Checks that serf-handler responds on the HTTP API port, if the API is enabled.
+   */
   static void api(Settings settings, Findings found) {
     InetSocketAddress listen = settings.get(SettingsTable.API_LISTEN).orElse(null);
     if (listen == null) {
@@ -118,8 +124,7 @@ final class MachineChecks {
   }
 
   /**
-   * Names the ports of serf-handler that other machines reach, with what protects them, and warns
-   * about unprotected ones.
+   * Lists the serf-handler ports that other machines can reach, with their protection, and warns about unprotected ones.
    */
   static void network(Settings settings, Findings found) {
     List<String> open = new ArrayList<>();
@@ -166,7 +171,9 @@ final class MachineChecks {
     return address != null && address.isLoopbackAddress();
   }
 
-  /** Returns the beginning of an answer of the API; empty if there is none. */
+  /**
+   * Returns the start of an API response body; empty if the request fails.
+   */
   private static String get(String place, String path) {
     try {
       URL url = URI.create("http://" + place + path).toURL();
@@ -181,7 +188,9 @@ final class MachineChecks {
     }
   }
 
-  /** Returns whether the ports are open that the settings name. */
+  /**
+   * Returns whether the configured API and DNS ports accept connections.
+   */
   static boolean hasPorts(Settings settings) {
     return Stream.of(SettingsTable.API_LISTEN, SettingsTable.DNS_LISTEN)
         .flatMap(setting -> settings.get(setting).stream())
@@ -199,7 +208,7 @@ final class MachineChecks {
   }
 
   /**
-   * Checks the DNS server if the settings turn it on, and whether this machine's resolver asks it.
+   * Checks the DNS server, if it is enabled, and whether this machine's resolver forwards to it.
    */
   static void dns(Settings settings, Findings found) {
     InetSocketAddress listen = settings.get(SettingsTable.DNS_LISTEN).orElse(null);
@@ -216,7 +225,7 @@ final class MachineChecks {
           "start serf-handler agent; if it runs, its log says why");
       return;
     }
-    // The name of the local node, whatever that is.
+    // This name always resolves to the local node.
     String name = "ns." + settings.value(SettingsTable.DNS_DOMAIN);
     if (isFound(name)) {
       found.ok("dns", "answers at " + place + ", also through the resolver of this machine");

@@ -25,8 +25,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds scripts and commands of the settings that cannot be run. Of a shell text it checks only the
- * first command, and only if that is a plain path. Not thread-safe.
+ * Finds scripts and commands in the settings that cannot be run. For shell text it checks only the first command, and only if that is a plain path. Not thread-safe.
  */
 public final class MissingPrograms {
   private static final Pattern VARIABLE =
@@ -53,7 +52,9 @@ public final class MissingPrograms {
     return missing.problems;
   }
 
-  /** Returns the same without the checks of services, which tell it themselves when they run. */
+  /**
+   * Returns the problems like {@link #of}, except those of service checks, which report their own errors when they run.
+   */
   public static List<String> besideChecks(Settings settings, Map<String, String> environment) {
     MissingPrograms missing = new MissingPrograms(environment);
     for (ScriptSpec script : settings.value(SettingsTable.HANDLERS_SCRIPTS)) {
@@ -71,7 +72,7 @@ public final class MissingPrograms {
         missing.checkPlaceholders("reload of " + file, file.reload(), "");
       }
     } catch (SettingsException e) {
-      // The check of the files reports it.
+      // The files check reports this error.
     }
     return missing.problems;
   }
@@ -95,7 +96,8 @@ public final class MissingPrograms {
       checkProgram(place, argv.get(0), folder);
       for (String argument : argv) {
         Matcher variable = VARIABLE.matcher(argument);
-        if (variable.matches()) { // The rest may be a secret.
+        // Print only the variable, because the rest of the argument may be a secret.
+        if (variable.matches()) {
           problems.add(
               "%s%s in an argument is passed unchanged; to use a variable, write [/bin/sh, -c, \"...\"]"
                   .formatted(place, variable.group(1)));
@@ -104,7 +106,9 @@ public final class MissingPrograms {
     }
   }
 
-  /** Finds arguments that nothing replaces, unless {@code find} does. */
+  /**
+   * Finds placeholder arguments that nothing will replace. Commands with {@code find}'s {@code -exec} are exempt.
+   */
   private void checkPlaceholders(String place, Optional<Program> program, String known) {
     List<String> argv = program.map(Program::argv).orElse(List.of());
     for (String argument : argv) {

@@ -15,8 +15,7 @@ import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /**
- * Finds out whose program listens at a port of this machine. Linux lists all sockets with their
- * users in {@code /proc/net/tcp} and {@code tcp6} (proc(5)). Stateless.
+ * Finds the user whose process listens on a local port. Linux lists all sockets with their user IDs in {@code /proc/net/tcp} and {@code tcp6} (proc(5)). Stateless.
  */
 public final class PortOwner {
   private static final List<Path> TABLES =
@@ -30,18 +29,18 @@ public final class PortOwner {
   private PortOwner() {}
 
   /**
-   * Returns the user of another program at a port of serf-handler; empty if it is free, or belongs
-   * to a user that can be that of serf-handler: root, this one, or the owner of its directory.
-   *
+   * Returns the user of a foreign process that listens on one of serf-handler's ports. Empty if the port is free or its user could be serf-handler's: root, the current user, the daemon's user, or the owner of the configuration directory.
    * @param address a port of this machine
-   * @return the number of the user
+   * @return the user ID
    */
   public static OptionalInt stranger(InetSocketAddress address, Path confDir) {
     OptionalInt owner = of(address, TABLES);
     return isStranger(owner, confDir) ? owner : OptionalInt.empty();
   }
 
-  /** Returns whether a user cannot be that of serf-handler, see {@link #stranger}. */
+  /**
+   * Returns whether a user cannot be serf-handler's user, see {@link #stranger}.
+   */
   static boolean isStranger(OptionalInt user, Path confDir) {
     return user.isPresent()
         && user.getAsInt() != 0
@@ -50,7 +49,9 @@ public final class PortOwner {
         && !userOfAgent(confDir).equals(user);
   }
 
-  /** Returns the user of the agent that keeps a directory, whoever owns that by mistake. */
+  /**
+   * Returns the user of the daemon that uses a directory, even if the directory has the wrong owner.
+   */
   static OptionalInt userOfAgent(Path confDir) {
     try {
       Path lock = AgentClient.lockFile(confDir);
@@ -62,11 +63,13 @@ public final class PortOwner {
               .isPresent();
       return isAgent ? FileRights.owner(Path.of("/proc", pid)) : OptionalInt.empty();
     } catch (IOException | NumberFormatException e) {
-      return OptionalInt.empty(); // None has run here.
+      return OptionalInt.empty(); // No daemon has run here.
     }
   }
 
-  /** Returns the user whose program listens at an address, as the tables say. */
+  /**
+   * Looks up the user that listens on an address in the given socket tables.
+   */
   static OptionalInt of(InetSocketAddress address, List<Path> tables) {
     InetAddress ip = new InetSocketAddress(address.getHostString(), address.getPort()).getAddress();
     String port = ":" + HexFormat.of().withUpperCase().toHexDigits((short) address.getPort());
@@ -78,7 +81,7 @@ public final class PortOwner {
                 .map(line -> line.strip().split(" +", UID + 2))
                 .filter(fields -> fields.length > UID && fields[STATE].equals(LISTENS))
                 .filter(fields -> fields[LOCAL].endsWith(port))
-                // An IPv4 address in the table of IPv6 has a prefix; zeros are any address.
+                // In the IPv6 table an IPv4 address has a prefix. All zeros is the wildcard address.
                 .filter(
                     fields ->
                         fields[LOCAL].endsWith(there + port)
@@ -89,13 +92,15 @@ public final class PortOwner {
           return OptionalInt.of(owner.get());
         }
       } catch (IOException | UncheckedIOException | NumberFormatException e) {
-        // Another system than Linux, or one without IPv6.
+        // This system is not Linux, or has no IPv6.
       }
     }
     return OptionalInt.empty();
   }
 
-  /** As in the tables: words of four bytes, each with its last byte first. */
+  /**
+   * Formats an address as in the socket tables: hexadecimal 32-bit words in little-endian order.
+   */
   private static String text(InetAddress address) {
     byte[] bytes = address.getAddress();
     byte[] turned = new byte[bytes.length];

@@ -11,17 +11,20 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Finds settings of the Serf agent with which this node is alone after a restart. All is well until
- * then, so nothing else shows them. Stateless.
+ * Finds Serf agent settings that would isolate this node after a restart. They cause no symptoms until then, so no other check finds them. Stateless.
  */
 final class RestartChecks {
-  /** {@code web1}, {@code 10.0.0.1:7946}, {@code [::1]:7946}, {@code ::1}. */
+  /**
+   * Matches join addresses such as {@code web1}, {@code 10.0.0.1:7946}, {@code [::1]:7946} and {@code ::1}.
+   */
   private static final Pattern ADDRESS =
       Pattern.compile("(?:\\[(?<v6>.+)]|(?<name>[^:]+))(?::(?<port>\\d+))?|(?<bare>.+)");
 
   private RestartChecks() {}
 
-  /** Checks what the agent reads when it starts, as far as this user may. */
+  /**
+   * Checks the Serf agent's startup settings, if this user may read them.
+   */
   static void run(SerfClient client, int rpcPort, AgentChecks.Report report, Findings found) {
     String node = report.stats().agentName();
     Optional<SerfSettings> settings = SerfSettings.ofNode(node, rpcPort);
@@ -34,7 +37,9 @@ final class RestartChecks {
         .forEach(self -> join(settings.get(), self, found));
   }
 
-  /** {@code serf keys} changes the running agents, and not their files. */
+  /**
+   * Checks that the configured gossip key is still in use. {@code serf keys} changes the running Serf agents but not their files.
+   */
   private static void key(SerfSettings.Entry key, SerfClient client, Findings found) {
     try {
       if (!client.listKeys().keys().containsKey(key.text())) {
@@ -45,11 +50,13 @@ final class RestartChecks {
             "write the key there that serf keys -list shows");
       }
     } catch (SerfException e) {
-      return; // Not all nodes answer.
+      return; // Some nodes did not respond.
     }
   }
 
-  /** Serf joins itself, counts that as a success, and does not try the others again. */
+  /**
+   * Warns if a join address is this node's own. Serf then joins itself, treats that as a success, and does not retry the other addresses.
+   */
   static void join(SerfSettings settings, Member self, Findings found) {
     Stream.of("retry_join", "start_join")
         .flatMap(settings::all)
@@ -79,7 +86,7 @@ final class RestartChecks {
             .orElse("");
     try {
       InetAddress there = InetAddress.getByName(host);
-      // Debian's /etc/hosts has the own name as 127.0.1.1.
+      // Debian's /etc/hosts maps the machine's own name to 127.0.1.1.
       return (there.equals(own) || (there.isLoopbackAddress() && !own.isLoopbackAddress()))
           && (port == null || port.equals(String.valueOf(self.port())));
     } catch (UnknownHostException e) {

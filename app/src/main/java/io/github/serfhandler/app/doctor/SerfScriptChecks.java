@@ -8,7 +8,9 @@ import io.github.serfhandler.client.AgentStats;
 final class SerfScriptChecks {
   private SerfScriptChecks() {}
 
-  /** Adds the warning, unless this node receives no records. A script may contain a secret. */
+  /**
+   * Adds the warning, unless this node receives no service records. Scripts are not quoted, because they may contain secrets.
+   */
   static void run(Settings settings, AgentStats agent, Findings found) {
     if (settings.value(SettingsTable.EVENTS) && !agent.section("event_handlers").isEmpty()) {
       found.warn(

@@ -15,16 +15,15 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a Serf agent of this machine reads when it starts: its command line, and JSON files that
- * mostly only root can read. Immutable.
- *
- * @param entries each text in the order in which Serf reads them: the last {@code node_name}
- *     counts, and each {@code retry_join}
+ * The startup settings of a local Serf agent: its command line and its JSON files, which usually only root can read. Immutable.
+ * @param entries all string values in the order in which Serf reads them; the last {@code node_name} takes precedence, whereas every {@code retry_join} applies
  */
 record SerfSettings(List<Entry> entries) {
   private static final String DEFAULT_RPC = "127.0.0.1:7373";
 
-  /** The flags that are of interest here, with their names in the files. */
+  /**
+   * Maps the relevant flags to their field names in the configuration files.
+   */
   private static final Map<String, String> FLAGS =
       Map.of(
           "node", "node_name",
@@ -34,19 +33,20 @@ record SerfSettings(List<Entry> entries) {
           "retry-join", "retry_join");
 
   /**
-   * A text, or one of a list. Immutable.
-   *
-   * @param place the file as the agent sees it, or its command line
+   * A string value, or one element of a list. Immutable.
+   * @param place the file's path as the Serf agent sees it, or its command line
    */
   record Entry(String name, String text, String place) {}
 
-  /** Returns those of the agent with this node name; empty if this user cannot read them. */
+  /**
+   * Returns the settings of the Serf agent with this node name and RPC port; empty if this user cannot read them.
+   */
   static Optional<SerfSettings> ofNode(String node, int rpcPort) {
     try (Stream<ProcessHandle> processes = ProcessHandle.allProcesses()) {
       return processes
           .flatMap(process -> of(Path.of("/proc", String.valueOf(process.pid()))).stream())
           .filter(found -> found.last("node_name").map(Entry::text).orElse(hostName()).equals(node))
-          .filter(found -> found.hasRpcPort(rpcPort)) // Several can have one name.
+          .filter(found -> found.hasRpcPort(rpcPort)) // Several Serf agents can have the same name.
           .findFirst();
     }
   }
@@ -64,20 +64,17 @@ record SerfSettings(List<Entry> entries) {
     return address.endsWith(":" + port);
   }
 
-  /** Returns the last entry with a name. */
   Optional<Entry> last(String name) {
     return all(name).reduce((one, next) -> next);
   }
 
-  /** Returns the entries with a name. */
   Stream<Entry> all(String name) {
     return entries.stream().filter(entry -> entry.name.equals(name));
   }
 
   /**
-   * Reads the settings of a process; empty if it is no Serf agent.
-   *
-   * @param process its folder in {@code /proc}
+   * Reads the settings of a process; empty if it is not a Serf agent.
+   * @param process its directory in {@code /proc}
    */
   static Optional<SerfSettings> of(Path process) {
     try {
@@ -89,7 +86,8 @@ record SerfSettings(List<Entry> entries) {
         return Optional.empty();
       }
       List<Entry> found = new ArrayList<>();
-      List<Entry> flags = new ArrayList<>(); // They count after the files.
+      // Flags take precedence over files, so they are added last.
+      List<Entry> flags = new ArrayList<>();
       for (int i = 2; i < words.size(); i++) {
         String[] flag = words.get(i).replaceFirst("^--?", "").split("=", 2);
         String value = flag.length > 1 ? flag[1] : i + 1 < words.size() ? words.get(i + 1) : "";
@@ -102,11 +100,14 @@ record SerfSettings(List<Entry> entries) {
       found.addAll(flags);
       return Optional.of(new SerfSettings(List.copyOf(found)));
     } catch (IOException | JsonException e) {
-      return Optional.empty(); // The process has ended, is that of another user, or cannot restart.
+      // The process has exited, belongs to another user, or has files with which it could not restart.
+      return Optional.empty();
     }
   }
 
-  /** Adds a file, or those of a folder, of an agent that may run in a container. */
+  /**
+   * Adds the entries of a file, or of all JSON files in a directory. Paths are resolved through {@code /proc}, because the Serf agent may run in a container.
+   */
   private static void addFiles(String name, Path process, List<Entry> found) throws IOException {
     Path path =
         name.startsWith("/")

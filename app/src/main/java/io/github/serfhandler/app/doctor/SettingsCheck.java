@@ -30,11 +30,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What {@code agent --check} says of settings that are valid. Writes and runs nothing. */
+/**
+ * The additional checks that {@code agent --check} applies to valid settings. They write no files and run no programs.
+ */
 public final class SettingsCheck {
   private SettingsCheck() {}
 
-  /** Returns one line for each thing that may surprise somebody. */
+  /**
+   * Returns one warning for each likely mistake.
+   */
   public static List<String> warnings(
       Settings settings, List<FileSpec> files, ConfigStore configuration) {
     List<String> found = new ArrayList<>(SettingsReview.of(settings, files).warnings());
@@ -50,9 +54,7 @@ public final class SettingsCheck {
   }
 
   /**
-   * Checks that the services fit into the record of this node, together with the saved
-   * registrations if this user can read them.
-   *
+   * Checks that the configured services fit into this node's service record, together with the saved registrations if this user can read them.
    * @throws SettingsException if they do not fit
    */
   public static void requireServicesFit(Settings settings) {
@@ -64,7 +66,9 @@ public final class SettingsCheck {
     requireServicesFit(settings, saved);
   }
 
-  /** The same beside the services of a running process. */
+  /**
+   * Checks that the configured services fit into this node's service record together with the registrations in {@code present}.
+   */
   public static void requireServicesFit(Settings settings, LocalServices present) {
     Optional<String> excess = present.excess(settings.value(SettingsTable.SERVICES));
     if (excess.isPresent()) {
@@ -74,7 +78,7 @@ public final class SettingsCheck {
   }
 
   /**
-   * At the start a directory may be missing for a while; a change must not leave one that works.
+   * Rejects settings whose {@code conf_dir} is not writable. At startup the directory may be missing for a while, but a reload must not abandon a usable directory.
    */
   public static void requireWritable(Settings next) {
     Path folder = next.value(SettingsTable.CONF_DIR).toAbsolutePath();
@@ -90,7 +94,9 @@ public final class SettingsCheck {
     }
   }
 
-  /** Returns the certificates that the other side rejects. A reload must still be possible. */
+  /**
+   * Returns a warning for each expired certificate. These are not errors, because a reload must remain possible.
+   */
   public static List<String> expiredCertificates(Settings settings, Instant now) {
     List<String> found = new ArrayList<>();
     for (Setting<Path> setting :
@@ -107,7 +113,9 @@ public final class SettingsCheck {
     return found;
   }
 
-  /** Returns the files that cannot be written, because their owner or group is missing here. */
+  /**
+   * Returns a warning for each file that cannot be written because its owner or group does not exist on this machine.
+   */
   static List<String> missingOwners(List<FileSpec> files) {
     List<String> found = new ArrayList<>();
     for (FileSpec file : files) {
@@ -120,7 +128,9 @@ public final class SettingsCheck {
     return found;
   }
 
-  /** Returns why nothing can be published from the directory that is followed, as it is now. */
+  /**
+   * Returns a warning if nothing can currently be published from the watched directory.
+   */
   static List<String> unusableDirectory(Settings settings) {
     Setting<Path> setting = SettingsTable.WATCH_DIR;
     return settings
@@ -151,7 +161,9 @@ public final class SettingsCheck {
     return ValueFormat.ENDINGS.keySet().stream().anyMatch(file.getName()::endsWith);
   }
 
-  /** Returns names that the cluster does not have; none if the Serf agent does not answer. */
+  /**
+   * Returns warnings about names that do not exist in the cluster; none if the Serf agent does not respond.
+   */
   private static List<String> unknownNames(
       Settings settings, List<FileSpec> files, ConfigStore configuration) {
     FileStore store = Factories.store(notice -> {});
@@ -161,15 +173,16 @@ public final class SettingsCheck {
           Factories.discovery(settings, files, store, configuration, warning -> {})
               .preview(client.stats().agentName(), client.members());
     } catch (SerfAuthException e) {
-      throw e; // A start fails as well.
+      throw e; // Startup would fail too.
     } catch (SerfException e) {
-      return List.of(); // The settings may be written before the agent is installed.
+      return List.of(); // The settings may be written before the Serf agent is installed.
     }
     List<String> found = new ArrayList<>();
     for (FileSpec file : files) {
       try {
         if (!file.isPlain() && !file.renderer().wantsDistances()) {
-          FilePreview unused = FilePreview.of(file, snapshot, store); // A template asks for names.
+          // Rendering makes a template look up the names that it uses.
+          FilePreview unused = FilePreview.of(file, snapshot, store);
         }
       } catch (RenderException | StoreException e) {
         found.add(String.valueOf(e.getMessage()));

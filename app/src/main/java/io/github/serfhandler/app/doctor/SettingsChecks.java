@@ -39,7 +39,7 @@ final class SettingsChecks {
     for (Setting<?> setting : SettingsTable.ALL) {
       Origin origin = settings.origin(setting);
       if (origin.source() != Origin.Source.DEFAULT) {
-        // The entries of some lists are on lines of their own.
+        // Some lists print one entry per line.
         String value = settings.text(setting).replace("\n", ", ");
         found.ok("settings", setting.key() + " = " + value + " (" + origin + ")");
         isDefault = false;
@@ -121,7 +121,9 @@ final class SettingsChecks {
     }
   }
 
-  /** Returns how to hide a file from all users but root and that of the service. */
+  /**
+   * Returns the command that makes a file readable only by root and the service's user.
+   */
   private static String hide(Path file, Path confDir) {
     return serviceGroup(file, confDir)
         .map(group -> "run: chgrp %s %s; chmod 640 %2$s".formatted(group, file))
@@ -129,8 +131,7 @@ final class SettingsChecks {
   }
 
   /**
-   * Returns the group that lets the service read a file; empty if its user is root or owns the
-   * file. This user owns the configuration directory.
+   * Returns the group through which the service can read a file; empty if the service's user is root or owns the file. The service's user is taken to be the owner of the configuration directory.
    */
   private static Optional<String> serviceGroup(Path file, Path confDir) {
     try {
@@ -167,7 +168,9 @@ final class SettingsChecks {
     }
   }
 
-  /** Says what every user of this machine can do over the API if that needs no token. */
+  /**
+   * Reports what any local user can do through the API if it requires no token.
+   */
   private static void openApi(Settings settings, Findings found) {
     if (settings.get(SettingsTable.API_LISTEN).isEmpty()
         || settings.get(SettingsTable.API_TOKEN).isPresent()) {
@@ -205,7 +208,7 @@ final class SettingsChecks {
             "let the agent listen on 127.0.0.1, or keep others out with a firewall and a key");
       }
     } catch (UnknownHostException e) {
-      return; // The check of the agent reports it.
+      return; // The Serf agent check reports this error.
     }
   }
 }

@@ -19,7 +19,9 @@ final class SocketChecks {
 
   private SocketChecks() {}
 
-  /** Does nothing without a socket in the settings. */
+  /**
+   * Runs the checks, unless no socket is configured.
+   */
   static void run(Settings settings, Findings found) {
     Path socket = settings.get(SettingsTable.API_SOCKET).map(Path::toAbsolutePath).orElse(null);
     if (socket == null) {

@@ -23,7 +23,9 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Lists a followed store once and checks its values. Confined to the thread that lists. */
+/**
+ * Lists a configuration source once and validates its values. Confined to the listing thread.
+ */
 final class SourceCheck implements SourceFeed {
   private static final String SUBJECT = "watch";
   private static final int SECONDS = 15;
@@ -31,34 +33,39 @@ final class SourceCheck implements SourceFeed {
 
   private final List<String> problems = new ArrayList<>();
 
-  /** What is no key, with the reason. */
+  /**
+   * The entries that are not keys, each with the reason.
+   */
   private final List<String> others = new ArrayList<>();
 
-  /** The files that explain why there is no key, with the reason. */
+  /**
+   * The ignored files, each with the reason. They are shown only to explain why no key was found.
+   */
   private final List<String> ignored = new ArrayList<>();
 
   private final Set<String> products = new TreeSet<>();
 
-  /** Keys whose files were changed just now. */
+  /**
+   * Keys whose files changed very recently and were not read by the listing.
+   */
   private final List<Key> unread = new ArrayList<>();
 
   private int keys;
   private Optional<Checkout> checkout = Optional.empty();
 
   /**
-   * Checks a store with the credentials of the settings, and closes it.
-   *
+   * Checks a source with the configured credentials, and closes it.
    * @param known the products that nodes belong to; empty if unknown
    */
   static void run(ConfigSource source, Set<String> known, Findings found) {
     if (found.mentions(source.name() + " ")) {
       source.close();
-      return; // The agent follows it, and has told what is wrong.
+      return; // The daemon syncs from this source and has already reported its problem.
     }
     FutureTask<SourceCheck> task = new FutureTask<>(() -> new SourceCheck().list(source));
     Thread thread = new Thread(task, "doctor-watch");
     thread.setDaemon(true);
-    // Libraries in a user's jar look for their classes here.
+    // Libraries in a user's jar load their classes through the context class loader.
     thread.setContextClassLoader(source.getClass().getClassLoader());
     thread.start();
     String problem;
@@ -97,7 +104,7 @@ final class SourceCheck implements SourceFeed {
     String keysFound =
         "%s: %d %s%s%s".formatted(store, keys, keys == 1 ? "key" : "keys", git(), notRead);
     List<String> names = List.copyOf(known);
-    Optional<String> unknown = // One with a misspelt name, if there is one.
+    Optional<String> unknown = // Prefer a product whose name looks misspelt.
         products.stream()
             .filter(product -> !known.isEmpty() && !known.contains(product))
             .min(Comparator.comparing(product -> Nearest.hint(product, names).isEmpty()));
@@ -122,7 +129,9 @@ final class SourceCheck implements SourceFeed {
     }
   }
 
-  /** Returns the commit and the time of the last fetch, after a comma. */
+  /**
+   * Describes the Git commit and the time of the last fetch, with a leading comma.
+   */
   private String git() {
     return checkout
         .filter(git -> !git.commit().isEmpty())

@@ -13,8 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 
 /**
- * Waits for an {@code agent} that was started less than 10 s ago: that it does not answer yet is no
- * problem. Stateless.
+ * Waits for a daemon that started less than 10 s ago, so that its startup is not reported as a problem. Stateless.
  */
 public final class StartingAgent {
   private static final Duration START = Duration.ofSeconds(10);
@@ -22,16 +21,17 @@ public final class StartingAgent {
 
   private StartingAgent() {}
 
-  /** Waits until the agent has looked for problems. Returns at once if none is new. */
+  /**
+   * Waits until the daemon has written its first problem report. Returns immediately if no daemon started recently.
+   */
   public static void await(Settings settings, AgentClient agent) {
     await(settings, agent, agent::isRunning, /* isReady= */ () -> true);
   }
 
   /**
-   * The same for the doctor.
-   *
-   * @param isAgent returns whether the agent that had this process ID still runs
-   * @param isReady what it must have done, too
+   * Waits until a recently started daemon has written its first problem report and meets an additional condition.
+   * @param isAgent returns whether the daemon with the given process ID is still running
+   * @param isReady the additional condition
    */
   static void await(
       Settings settings, AgentClient agent, LongPredicate isAgent, BooleanSupplier isReady) {
@@ -50,7 +50,8 @@ public final class StartingAgent {
           }
         } else if (!isStarting(settings)
             && (pid < 0 || !isAgent.test(ProcessHandle.current().pid()))) {
-          return; // No agent uses the directory. Otherwise the state is that of an earlier one.
+          // No daemon uses the directory. If one does, the status is a previous daemon's, so keep waiting.
+          return;
         }
         Thread.sleep(LOOK_MILLIS);
       }
@@ -59,7 +60,9 @@ public final class StartingAgent {
     }
   }
 
-  /** Returns whether an {@code agent} with these settings in its command is new. */
+  /**
+   * Returns whether a recently started {@code agent} process has this directory or settings file on its command line.
+   */
   private static boolean isStarting(Settings settings) {
     List<String> places = new ArrayList<>();
     places.add("=" + settings.value(SettingsTable.CONF_DIR));
@@ -75,7 +78,9 @@ public final class StartingAgent {
                     && arguments.stream().anyMatch(one -> places.stream().anyMatch(one::endsWith)));
   }
 
-  /** Returns the process that a status is of; -1 without one. */
+  /**
+   * Returns the ID of the process that wrote a status file; -1 if there is no such file.
+   */
   static long pid(AgentClient agent, String name) {
     return agent.status(name, -1L, status -> status.required("pid").asLong());
   }

@@ -20,7 +20,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.LongPredicate;
 
-/** Shows the state of the resident agent, and the problems that it and other nodes have found. */
+/**
+ * Reports the daemon's state, and the problems that it and other nodes have found.
+ */
 final class StatusChecks {
   private static final String SUBJECT = "resident agent";
 
@@ -29,8 +31,7 @@ final class StatusChecks {
   private final Findings found;
 
   /**
-   * Creates the checks; {@code isAlive} returns whether this process exists and an agent uses the
-   * directory.
+   * Creates the checks. {@code isAlive} returns whether the given process exists and a daemon uses the directory.
    */
   StatusChecks(AgentClient resident, LongPredicate isAlive, Findings found) {
     this.resident = resident;
@@ -50,7 +51,9 @@ final class StatusChecks {
     return Optional.empty();
   }
 
-  /** Shows the state of the agent. */
+  /**
+   * Reports the daemon's state.
+   */
   void resident() {
     Optional<JsonValue> status = read(ChangeLogger.STATUS_FILE);
     if (status.isPresent()) {
@@ -97,7 +100,9 @@ final class StatusChecks {
     }
   }
 
-  /** Shows whether the resident agent handles events that another process handles, too. */
+  /**
+   * Warns if events are handled both by the daemon and by a process that the Serf agent starts.
+   */
   void handlers(Settings settings, AgentStats agent) {
     if (isAlive.test(StartingAgent.pid(resident, ChangeLogger.STATUS_FILE))) {
       Handlers.twice(settings, agent)
@@ -108,9 +113,8 @@ final class StatusChecks {
   }
 
   /**
-   * Shows what the resident agent knows, and what other nodes answer.
-   *
-   * @param self the name of this node; empty if its Serf agent does not answer
+   * Reports the problems known to the daemon and to other nodes.
+   * @param self the name of this node; empty if its Serf agent does not respond
    */
   void problems(Settings settings, Optional<String> self) {
     long pid = StartingAgent.pid(resident, ChangeLogger.STATUS_FILE);
@@ -126,7 +130,7 @@ final class StatusChecks {
 
   private void add(Problem problem, String self) {
     if (found.has(problem.reason())) {
-      return; // The Serf agent does not answer the doctor either.
+      return; // Already reported, because the Serf agent does not respond to this command either.
     }
     // Without a Serf agent, only this node can have problems.
     boolean isOwn = self.isEmpty() || problem.nodes().equals(List.of(self));

@@ -1,6 +1,5 @@
 /**
- * The checks of {@code serf-handler doctor}. Each looks at one thing, changes nothing, and explains
- * how to fix a problem.
+ * The checks of {@code serf-handler doctor}. Each examines one subject, changes nothing, and explains how to fix any problem that it finds.
  */
 @NullMarked
 package io.github.serfhandler.app.doctor;

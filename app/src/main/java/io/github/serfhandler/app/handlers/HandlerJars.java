@@ -30,14 +30,15 @@ final class HandlerJars {
 
   private HandlerJars() {}
 
-  /** A provider, and its class and jar for messages. Immutable. */
+  /**
+   * A provider, with a description of its class and jar for messages. Immutable.
+   */
   record Loaded<T>(T provider, String name) {}
 
   /**
-   * Returns the providers of one kind, in the order of the jars and of the lines in them.
-   *
-   * @param places jars, and directories whose jars are all used in the order of their names
-   * @param isResident whether the process goes on while somebody may overwrite the jars
+   * Returns the providers of one kind, in the order of the jars and of their service files.
+   * @param places jars, and directories whose jars are all loaded in name order
+   * @param isResident whether the process is long-running, so that the jars may be overwritten while in use
    * @throws SettingsException if a jar or a provider cannot be used
    */
   static <T> List<Loaded<T>> providers(
@@ -86,7 +87,8 @@ final class HandlerJars {
   private static URL url(File jar) {
     try {
       if (Files.isRegularFile(jar.toPath())) {
-        new ZipFile(jar).close(); // The class loader ignores a file that is no jar.
+        // Validate the jar here, because the class loader silently ignores an invalid one.
+        new ZipFile(jar).close();
         return jar.toURI().toURL();
       }
     } catch (IOException e) {
@@ -102,17 +104,16 @@ final class HandlerJars {
   }
 
   /**
-   * Runs code of a user's jar.
-   *
-   * @param type the class that runs
+   * Runs code from a user's jar and converts its failures to settings errors.
+   * @param type the class whose code runs
    * @param who the jar or provider, for the message
-   * @param what the failed action: {@code register}
-   * @throws SettingsException if it fails, with a message of one line
+   * @param what the action, for the message, such as {@code register}
+   * @throws SettingsException if the code fails; the message is one line
    */
   static <R> R call(Class<?> type, String who, String what, Callable<R> code) {
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
-    // Libraries in a user's jar look for their classes here.
+    // Libraries in a user's jar load their classes through the context class loader.
     thread.setContextClassLoader(type.getClassLoader());
     try {
       return code.call();
@@ -128,7 +129,7 @@ final class HandlerJars {
       while (cause.getCause() != null
           && (cause instanceof ServiceConfigurationError
               || cause instanceof ExceptionInInitializerError)) {
-        cause = cause.getCause(); // The user's exception.
+        cause = cause.getCause(); // Unwrap the exception that the user's code threw.
       }
       String remedy =
           cause instanceof NoClassDefFoundError

@@ -23,11 +23,10 @@ public final class Handlers {
   private Handlers() {}
 
   /**
-   * Returns why events are handled twice: by {@code agent}, and by an {@code event} that Serf
-   * starts for each. Empty if they are not.
+   * Returns a warning if events are handled twice, by the daemon and by an {@code event} process that the Serf agent starts; otherwise empty.
    */
   public static Optional<String> twice(Settings settings, AgentStats agent) {
-    // The line itself may contain a key.
+    // Do not quote the handler's command line, which may contain a key.
     return settings.value(SettingsTable.EVENTS)
             && agent.section("event_handlers").values().stream()
                 .anyMatch(script -> EVENT_COMMAND.matcher(script).find())
@@ -37,11 +36,9 @@ public final class Handlers {
   }
 
   /**
-   * Returns the handlers: those of {@code providers}, those of the jars, the built-in ones if none
-   * of these is for the role {@code default}, and the scripts.
-   *
-   * @param providers those that the program itself brings
-   * @param isResident whether the process goes on after the first event
+   * Registers all handlers in this order: those of {@code providers}, those of the jars, the built-in ones unless the role {@code default} already has a handler, and the scripts.
+   * @param providers the providers built into the program
+   * @param isResident whether the process keeps running after the first event
    * @throws SettingsException if a jar or a provider cannot be used
    */
   public static SerfHandlerProxy load(
@@ -54,7 +51,7 @@ public final class Handlers {
       register(proxy, provider, "the handlers of " + provider.getClass().getName(), log);
     }
     List<Path> jars = settings.value(SettingsTable.HANDLERS_JARS);
-    if (!jars.isEmpty()) { // Without, no class for them is loaded.
+    if (!jars.isEmpty()) { // Without jars, avoid loading the classes that support them.
       for (HandlerJars.Loaded<HandlerProvider> loaded :
           HandlerJars.providers(HandlerProvider.class, jars, isResident, log)) {
         // ServiceLoader also finds the providers of the program itself.
@@ -67,7 +64,7 @@ public final class Handlers {
       proxy.register(SerfHandlerProxy.DEFAULT, new ConsumerHandler());
       proxy.register(SerfHandlerProxy.DEFAULT, new ConfigHandler());
     }
-    // Last, since a script for the role default adds to the built-in handlers.
+    // Register scripts last, so that one for the default role adds to the built-in handlers instead of replacing them.
     for (ScriptSpec script : settings.value(SettingsTable.HANDLERS_SCRIPTS)) {
       proxy.register(script.role(), new ScriptHandler(script));
     }

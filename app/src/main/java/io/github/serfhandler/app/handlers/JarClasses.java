@@ -18,9 +18,7 @@ import java.util.jar.Manifest;
 import java.util.zip.ZipFile;
 
 /**
- * Loads the classes of jars as they are now, also if somebody overwrites the files later, as {@code
- * scp} and a build do: Java reads each class when it is first used, and would find other bytes in
- * its place. The copies have no names and end with the process.
+ * A class loader that reads from private copies of jars, so that overwriting the originals, as {@code scp} or a build does, has no effect. Java loads each class on first use and would otherwise read from the changed file. The copies are unlinked and disappear when the process exits.
  */
 class JarClasses extends URLClassLoader {
   private record Copy(URL url, JarFile jar) {}
@@ -28,9 +26,8 @@ class JarClasses extends URLClassLoader {
   private final List<Copy> copies = new ArrayList<>();
 
   /**
-   * Creates it.
-   *
-   * @param copies whether to copy the jars; a process that ends soon need not
+   * Creates a class loader for the given jars.
+   * @param copies whether to copy the jars, which a short-lived process does not need
    */
   JarClasses(URL[] jars, ClassLoader parent, boolean copies) {
     super(jars, parent);
@@ -38,7 +35,7 @@ class JarClasses extends URLClassLoader {
       try {
         this.copies.add(new Copy(url, copy(Path.of(url.toURI()))));
       } catch (IOException | URISyntaxException e) {
-        return; // The class that is missing will say so.
+        return; // The error surfaces later as a missing class.
       }
     }
   }
@@ -49,12 +46,14 @@ class JarClasses extends URLClassLoader {
       Files.copy(jar, copy, StandardCopyOption.REPLACE_EXISTING);
       int mode = ZipFile.OPEN_READ | ZipFile.OPEN_DELETE;
       return new JarFile(copy.toFile(), true, mode, Runtime.version());
-    } catch (IOException e) { // No space: then the jar itself has to do.
+    } catch (IOException e) { // There is no space for a copy, so use the original jar.
       return new JarFile(jar.toFile(), true, ZipFile.OPEN_READ, Runtime.version());
     }
   }
 
-  /** Returns the bytes to load as a class. */
+  /**
+   * Transforms the bytes of a class before it is defined. By default they are unchanged.
+   */
   byte[] adapt(byte[] found) throws IOException {
     return found;
   }
@@ -77,7 +76,8 @@ class JarClasses extends URLClassLoader {
     } catch (IOException e) {
       throw new ClassNotFoundException(name, e);
     }
-    return super.findClass(name); // Of a jar that another one names.
+    // The class may be in a jar that another jar's manifest refers to.
+    return super.findClass(name);
   }
 
   private void definePackage(String className, Copy copy) throws IOException {
@@ -91,7 +91,7 @@ class JarClasses extends URLClassLoader {
                 manifest == null ? new Manifest() : manifest,
                 copy.url);
       } catch (IllegalArgumentException e) {
-        return; // Another thread was faster.
+        return; // Another thread defined the package first.
       }
     }
   }

@@ -10,8 +10,7 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Loads stores that were compiled for the first format. There, {@code SourceListing} was an
- * interface; in classes that call it as one, its name is replaced by that of the present interface.
+ * Loads configuration sources compiled against the first release, in which {@code SourceListing} was an interface. In classes that call it as an interface, its name is replaced by that of {@code EarlierListing}.
  */
 final class LegacyStores extends JarClasses {
   private static final String LISTING = "io/github/serfhandler/source/SourceListing";

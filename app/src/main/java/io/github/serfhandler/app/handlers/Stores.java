@@ -20,13 +20,17 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Opens the stores that the fleet follows. They do not connect yet. Stateless. */
+/**
+ * Creates the configuration sources that the cluster syncs from, without connecting to them. Stateless.
+ */
 public final class Stores {
   private static final List<String> THIS_MACHINE = List.of("http://127.0.0.1:2379");
 
   private Stores() {}
 
-  /** Returns the stores of the settings, by a short name. */
+  /**
+   * Returns the configured sources, by short name.
+   */
   public static Map<String, ConfigSource> of(Settings settings) {
     Map<String, ConfigSource> stores = new LinkedHashMap<>();
     if (settings.get(SettingsTable.ETCD_ENDPOINTS).isPresent()) {
@@ -41,11 +45,13 @@ public final class Stores {
     return stores;
   }
 
-  /** Returns the etcd of the settings, by default the one of this machine. */
+  /**
+   * Returns the configured etcd source; the default endpoint is on this machine.
+   */
   public static ConfigSource etcd(Settings settings) {
     Optional<Path> caFile = settings.get(SettingsTable.ETCD_CA_FILE);
     Optional<Path> certFile = settings.get(SettingsTable.ETCD_CERT_FILE);
-    // As with etcdctl, an endpoint without a scheme uses TLS if there are files for it.
+    // As with etcdctl, an endpoint without a scheme uses TLS if certificate files are configured.
     String scheme = caFile.isPresent() || certFile.isPresent() ? "https://" : "http://";
     List<URI> endpoints =
         settings.get(SettingsTable.ETCD_ENDPOINTS).orElse(THIS_MACHINE).stream()
@@ -67,10 +73,9 @@ public final class Stores {
   }
 
   /**
-   * Returns a store of the user's jars with the options of {@code watch.options}.
-   *
+   * Opens a custom source from the user's jars with the options of {@code watch.options}.
    * @param name the name that its provider returns
-   * @throws SettingsException if no jar has it or it cannot be opened
+   * @throws SettingsException if no jar provides it or it cannot be opened
    */
   public static ConfigSource own(Settings settings, String name) {
     System.Logger log = System.getLogger(ConfigSource.class.getPackageName());
@@ -128,7 +133,7 @@ public final class Stores {
                         layouts.get(0)),
                 "it opened nothing; return a ConfigSource");
           } catch (IllegalArgumentException e) {
-            // By its contract the message is for the user, who can correct the options.
+            // By the provider's contract, this message is meant for the user, who can correct the options.
             throw new SettingsException(
                 SafeText.escape("cannot open the store " + name + ": " + e.getMessage()), e);
           }

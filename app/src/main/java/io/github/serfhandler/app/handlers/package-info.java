@@ -1,4 +1,6 @@
-/** Loads the handlers and stores of the user's jars beside the built-in ones. */
+/**
+ * Loads handlers and configuration sources from the user's jars, in addition to the built-in ones.
+ */
 @NullMarked
 package io.github.serfhandler.app.handlers;
 

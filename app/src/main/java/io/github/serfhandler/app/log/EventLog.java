@@ -18,13 +18,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log file of the processes that Serf starts for events, whose standard error may be the answer
- * to a query. All loggers write to it. Several processes can write it: each line is appended in one
- * write.
- *
- * <p>At 1 MiB the file is renamed to {@code event.log.1}. Owner and group can read it. Links and
- * special files in its place are not opened. After an error it ignores further lines; see {@link
- * #failure}. Thread-safe.
+ * The log file of the processes that the Serf agent starts for events, whose standard error may become a query response. All loggers write to it. Several processes can share it, because each line is appended in one write.
+ * <p>At 1 MiB the file is renamed to {@code event.log.1}. It is readable by its owner and group. A link or special file at its path is never opened. After an error, further lines are dropped; see {@link #failure}. Thread-safe.
  */
 public final class EventLog extends OutputStream {
   private static final String NAME = "event.log";
@@ -68,7 +63,7 @@ public final class EventLog extends OutputStream {
       channel = out;
       ByteBuffer buffer = ByteBuffer.wrap(bytes, from, length);
       while (buffer.hasRemaining()) {
-        out.write(buffer); // One call writes all, except on a full disk.
+        out.write(buffer); // One call writes everything, unless the disk is full.
       }
     } catch (IOException e) {
       failure = e;
@@ -76,7 +71,7 @@ public final class EventLog extends OutputStream {
   }
 
   private static FileChannel open(Path path, StandardOpenOption option) throws IOException {
-    // Opening a pipe would wait for its reader.
+    // Opening a named pipe would block until it has a reader.
     if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)
         && !Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
             .isRegularFile()) {

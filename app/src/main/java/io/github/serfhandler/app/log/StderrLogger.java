@@ -12,17 +12,18 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A logger that writes each record as one {@link LogLine}, in one write. Of an exception it writes
- * the message, and the stack trace only at {@code DEBUG}. Thread-safe.
- *
- * <p>An {@link Incident} is also passed on for {@code status}, whatever the log level. So is every
- * error that is logged with an exception.
+ * A logger that writes each record as one {@link LogLine}, in a single write. For an exception it writes the message, and the stack trace only at {@code DEBUG} level. Thread-safe.
+ * <p>Regardless of the log level, every {@link Incident} and every error logged with an exception is also forwarded for {@code status} to show.
  */
 public final class StderrLogger implements System.Logger {
-  /** Errors of all loggers since the start. */
+  /**
+   * Number of errors logged by all loggers since startup.
+   */
   static final AtomicLong ERRORS = new AtomicLong();
 
-  /** Warnings of all loggers since the start. */
+  /**
+   * Number of warnings logged by all loggers since startup.
+   */
   static final AtomicLong WARNINGS = new AtomicLong();
 
   private static final String OURS = "io.github.serfhandler.";
@@ -35,7 +36,9 @@ public final class StderrLogger implements System.Logger {
     this.topic = topic(name);
   }
 
-  /** Returns our package below the root, or the whole name of another logger. */
+  /**
+   * Returns the topic shown in log lines: the package relative to this project's root package, or the full name of a third-party logger.
+   */
   private static String topic(String name) {
     if (!name.startsWith(OURS)) {
       return name;

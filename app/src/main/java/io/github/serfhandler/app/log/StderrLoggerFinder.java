@@ -8,33 +8,39 @@ import java.io.OutputStream;
 import java.util.function.Consumer;
 
 /**
- * Creates the loggers of this process, which write to standard error. Java creates it when the
- * first logger is requested; level and target are static, so that a process that never logs does
- * not pay for it. Thread-safe.
+ * Creates the loggers of this process, which write to standard error. Java instantiates this class when the first logger is requested. The level and target are static, so that a process that never logs does not pay for that. Thread-safe.
  */
 public final class StderrLoggerFinder extends System.LoggerFinder {
   static volatile System.Logger.Level minLevel = System.Logger.Level.INFO;
   static volatile OutputStream target = new FileOutputStream(FileDescriptor.err);
   static volatile Consumer<Incident> incidents = incident -> {};
 
-  /** Called by Java. */
+  /**
+   * Called by Java's service loader.
+   */
   public StderrLoggerFinder() {}
 
   public static void setLevel(System.Logger.Level level) {
     minLevel = level;
   }
 
-  /** Sets where all loggers write, each line with its trace in one call. */
+  /**
+   * Redirects all loggers to a stream. Each line is written together with its stack trace in one call.
+   */
   public static void redirect(OutputStream stream) {
     target = stream;
   }
 
-  /** Sets the receiver of the incidents that any logger is given from now on. */
+  /**
+   * Sets the receiver of all incidents logged after this call.
+   */
   public static void onIncident(Consumer<Incident> receiver) {
     incidents = receiver;
   }
 
-  /** Adds the number of errors and warnings. */
+  /**
+   * Adds the error and warning counters to the metrics.
+   */
   public static void collect(MetricSink sink) {
     String help = "Messages in the log, by level.";
     String name = "serf_handler_log_messages_total";

@@ -1,6 +1,5 @@
 /**
- * The log of the program, behind {@code System.Logger}. Java finds it through {@code
- * META-INF/services}.
+ * The program's {@code System.Logger} implementation, which Java finds through {@code META-INF/services}.
  */
 @NullMarked
 package io.github.serfhandler.app.log;

@@ -7,17 +7,15 @@ import java.util.OptionalInt;
 import java.util.function.Consumer;
 
 /**
- * Makes the {@link ConfigStore} of a process from the settings. Stateless.
- *
- * <p>A process has one store, since it counts the keys and knows what it has reported. That of a
- * resident process is in {@code LocalConfiguration}, that of a process that Serf has forked in
- * {@code ForkedNode}, that of any other command in its {@code Invocation}. All others get it from
- * there.
+ * Creates the {@link ConfigStore} of a process from the settings. Stateless.
+ * <p>A process must have only one store, because the store counts the keys and remembers what it has reported. It is held by {@code LocalConfiguration} in a long-running process, by {@code ForkedNode} in a process forked by the Serf agent, and by the {@code Invocation} in any other command. All other classes obtain it from there.
  */
 public final class ConfigStoreSettings {
   private ConfigStoreSettings() {}
 
-  /** Creates the store of the configuration directory, which has read nothing yet. */
+  /**
+   * Creates the store for the configuration directory, without reading anything yet.
+   */
   public static ConfigStore open(Settings settings, Consumer<String> notices) {
     return new ConfigStore(
         settings.value(SettingsTable.CONF_DIR),
@@ -28,7 +26,9 @@ public final class ConfigStoreSettings {
         notices);
   }
 
-  /** Gives reloaded settings to the store of their configuration directory. */
+  /**
+   * Applies reloaded settings to the existing store of their configuration directory.
+   */
   public static void reload(Settings settings, ConfigStore store) {
     store.configure(settings.value(SettingsTable.CONFIG_HISTORY), mode(settings));
   }

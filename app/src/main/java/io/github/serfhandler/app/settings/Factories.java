@@ -36,7 +36,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 
-/** Stateless: makes the parts that commands are put together from, out of the settings. */
+/**
+ * Factory methods that create the components of commands from the settings. Stateless.
+ */
 public final class Factories {
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(3);
 
@@ -44,7 +46,9 @@ public final class Factories {
 
   private Factories() {}
 
-  /** Where the agent is, and how long to wait for it. */
+  /**
+   * Returns the address, key and timeouts for connecting to the Serf agent.
+   */
   public static SerfClientOptions options(Settings settings) {
     Duration timeout = settings.value(SettingsTable.RPC_TIMEOUT);
     Optional<Secret> key = settings.get(SettingsTable.RPC_AUTH);
@@ -58,22 +62,30 @@ public final class Factories {
         .build();
   }
 
-  /** A client of the agent, which connects at its first command. */
+  /**
+   * Creates a client for the Serf agent. It connects on its first command.
+   */
   public static SerfClient client(Settings settings) {
     return SerfClient.open(options(settings));
   }
 
-  /** A store whose notices go to {@code notices}. */
+  /**
+   * Creates a file store that passes its notices to {@code notices}.
+   */
   public static FileStore store(Consumer<String> notices) {
     return new FileStore(Clock.systemUTC(), notices);
   }
 
-  /** Whose updates are taken. */
+  /**
+   * Returns the trust policy, which decides whose updates are accepted.
+   */
   public static Trust trust(Settings settings) {
     return Trust.of(settings.value(SettingsTable.CONFIG_TRUSTED));
   }
 
-  /** The fleet that signed updates are for. */
+  /**
+   * Returns the cluster identity that signed updates must be addressed to.
+   */
   public static FleetIdentity fleet(Settings settings) {
     return settings
         .get(SettingsTable.CONFIG_FLEET)
@@ -84,7 +96,9 @@ public final class Factories {
                     settings.value(SettingsTable.CONF_DIR), store(notice -> {})));
   }
 
-  /** This node's copy of the configuration, which nobody watches yet. */
+  /**
+   * Creates this node's replica of the configuration, without listeners.
+   */
   public static Replica replica(Settings settings, ConfigStore store) {
     boolean hasRules =
         !settings.value(SettingsTable.CONFIG_RULES).isEmpty()
@@ -96,10 +110,9 @@ public final class Factories {
   }
 
   /**
-   * The copy in a process that Serf forked: what reacts to a change is done before it ends.
-   *
-   * @param files updates the files that show a change, before the commands of rules run
-   * @param runsCommands whether the commands of rules run
+   * Creates the replica for a process forked by the Serf agent, in which all reactions to a change complete before the process exits.
+   * @param files updates the generated files after a change, before the rules' commands run
+   * @param runsCommands whether to run the rules' commands
    */
   public static Replica forkedReplica(
       Settings settings, ConfigStore store, Replica.Listener files, boolean runsCommands) {
@@ -115,11 +128,13 @@ public final class Factories {
     return replica;
   }
 
-  /** What is demanded of configuration before it is stored. */
+  /**
+   * Returns the rules that configuration must satisfy before it is stored.
+   */
   public static Rules rules(Settings settings) {
     List<Rule> rules = new ArrayList<>(settings.value(SettingsTable.CONFIG_RULES));
     if (settings.value(SettingsTable.CONFIG_ROLLING)) {
-      rules.add(Rule.ofRolling()); // The last one, as the others are exceptions from it.
+      rules.add(Rule.ofRolling()); // This rule goes last, because the others are exceptions to it.
     }
     return new Rules(
         rules,
@@ -128,10 +143,8 @@ public final class Factories {
   }
 
   /**
-   * The key that signs what is published, for the fleet that this node knows, or else a new one;
-   * empty where nothing is signed.
-   *
-   * @throws SettingsException where its file cannot be used
+   * Loads the signing key, bound to the cluster identity that this node knows, or else to a new one; empty if no key is configured.
+   * @throws SettingsException if the key file cannot be used
    */
   public static Optional<SigningKey> signingKey(Settings settings) {
     Optional<Path> file = settings.get(SettingsTable.SIGNING_KEY_FILE);
@@ -150,8 +163,7 @@ public final class Factories {
   }
 
   /**
-   * The key with which this node signs what it publishes by itself. Where it does not know its
-   * fleet, it names none, as in the first format: several nodes would each make up another one.
+   * Returns the key with which this node signs the updates that it publishes automatically. If the node does not know its cluster identity, signatures have none, as in the legacy format, because each node would otherwise generate a different one.
    */
   public static Optional<SigningKey> ownSigningKey(Settings settings) {
     return signingKey(settings)
@@ -159,9 +171,8 @@ public final class Factories {
   }
 
   /**
-   * The secrets of the peer port; empty if there are none.
-   *
-   * @throws SettingsException if they cannot be used
+   * Returns the secrets of the peer port; empty if none is configured.
+   * @throws SettingsException if they are invalid
    */
   public static Optional<PeerSecret> peerSecret(Settings settings) {
     try {
@@ -173,8 +184,7 @@ public final class Factories {
   }
 
   /**
-   * Where the peer port is opened; empty if it is off.
-   *
+   * Returns the resolved listen address of the peer port; empty if it is disabled.
    * @throws SettingsException if its host is unknown
    */
   public static Optional<InetSocketAddress> peerListen(Settings settings) {
@@ -193,7 +203,9 @@ public final class Factories {
     return listen;
   }
 
-  /** Returns the certificate of the API with its key, if the settings have one. */
+  /**
+   * Loads the API's certificate and key, if they are configured.
+   */
   public static Optional<SSLContext> apiCertificate(Settings settings) throws IOException {
     Optional<Path> path = settings.get(SettingsTable.API_CERT_FILE);
     if (path.isEmpty()) {
@@ -207,18 +219,24 @@ public final class Factories {
     }
   }
 
-  /** The lengths of messages that the Serf agents accept. */
+  /**
+   * Returns the message size limits of the Serf agents.
+   */
   public static Publisher.Limits limits(Settings settings) {
     return new Publisher.Limits(
         settings.value(SettingsTable.EVENT_LIMIT), settings.value(SettingsTable.QUERY_LIMIT));
   }
 
-  /** What the agent of this node knows of the services of others, for a command. */
+  /**
+   * Reads the other nodes' service records that the local daemon has saved, for use by a command.
+   */
   public static NodeRecords records(Settings settings) {
     return NodeRecords.read(store(notice -> {}), settings.value(SettingsTable.CONF_DIR));
   }
 
-  /** Discovery into the configuration directory, some files only. */
+  /**
+   * Creates a discovery that writes the given files, using the saved service records and metadata.
+   */
   public static Discovery discovery(
       Settings settings,
       List<FileSpec> files,
@@ -229,7 +247,9 @@ public final class Factories {
         settings, files, store, warnings, records(settings), metadata(configuration, warnings));
   }
 
-  /** Discovery with the services of these records, and these tags, metadata and weights. */
+  /**
+   * Creates a discovery that completes the catalog with the given service records and with the given tags, metadata and weights.
+   */
   public static Discovery discovery(
       Settings settings,
       List<FileSpec> files,
@@ -256,7 +276,9 @@ public final class Factories {
     return discovery;
   }
 
-  /** What applications have registered, as the configuration directory has it now. */
+  /**
+   * Reads the metadata that applications have registered from the configuration directory.
+   */
   public static CatalogMetadata metadata(ConfigStore store, Consumer<String> warnings) {
     try {
       return new CatalogMetadata(MetadataWatcher.read(store));
@@ -268,7 +290,9 @@ public final class Factories {
     return new CatalogMetadata(PublishedMetadata.NONE);
   }
 
-  /** The products that the settings select. */
+  /**
+   * Returns the product selection of the settings.
+   */
   public static ProductSelection products(Settings settings) {
     return new ProductSelection(
         settings.get(SettingsTable.PRODUCTS), settings.value(SettingsTable.OBSERVE));

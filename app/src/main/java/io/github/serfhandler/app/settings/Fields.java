@@ -32,8 +32,7 @@ final class Fields {
 
   /**
    * Reads all fields of a mapping.
-   *
-   * @throws InvalidValueException with all that is wrong, also for unknown fields
+   * @throws InvalidValueException listing every error, including unknown fields
    */
   Fields(YamlNode mapping, List<Field<?>> table) {
     line = mapping.line();
@@ -68,13 +67,15 @@ final class Fields {
   }
 
   <T> Optional<T> get(Field<T> field) {
-    // Each value was made by the type of its field.
+    // The cast is safe because each value was parsed by its field's type.
     @SuppressWarnings("unchecked")
     @Nullable T value = (@Nullable T) values.get(field.name());
     return Optional.ofNullable(value);
   }
 
-  /** Returns the value of a field that must be there; {@code example} is for the message. */
+  /**
+   * Returns the value of a required field. {@code example} appears in the error message if it is missing.
+   */
   <T> T require(Field<T> field, String example) {
     return get(field).orElseThrow(() -> invalid(field, "is missing; write for example " + example));
   }
@@ -89,14 +90,18 @@ final class Fields {
     return nodes.keySet();
   }
 
-  /** Returns an exception for a field that does not fit the others, or is missing. */
+  /**
+   * Returns an exception for a field that is missing or conflicts with others.
+   */
   InvalidValueException invalid(Field<?> field, String reason) {
     YamlNode node = nodes.get(field.name());
     return new InvalidValueException(
         node == null ? line : node.line(), field.name() + ": " + reason);
   }
 
-  /** The type of a program with its arguments, a sequence of texts. Immutable. */
+  /**
+   * The settings type of a program with its arguments, written as a sequence of strings. Immutable.
+   */
   static final class CommandType extends ValueType<List<String>> {
     private final String example;
 

@@ -7,7 +7,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Checks what users other than root and that of this process may do with a file. Stateless. */
+/**
+ * Checks what users other than root and this process's user may do with a file. Stateless.
+ */
 public final class FileRights {
   private static final int READ = 04;
   private static final int WRITE = 022;
@@ -21,7 +23,9 @@ public final class FileRights {
 
   private static final int MAX_LINKS = 10;
 
-  /** Of {@code -rw-rw-r--}. */
+  /**
+   * Length of a mode string such as {@code -rw-rw-r--}.
+   */
   private static final int MODE_LENGTH = 10;
 
   private FileRights() {}
@@ -35,7 +39,9 @@ public final class FileRights {
     }
   }
 
-  /** Returns the number of the user who owns a file; empty if that is unknown. */
+  /**
+   * Returns the user ID of a file's owner; empty if it is unknown.
+   */
   public static OptionalInt owner(Path file) {
     try {
       return OptionalInt.of(number(file, "uid"));
@@ -45,9 +51,7 @@ public final class FileRights {
   }
 
   /**
-   * Whether the owner of a directory, who is not root, may not read a file that this process can;
-   * {@code false} if that is unknown. The group of the directory counts as the only one of that
-   * user.
+   * Returns whether this process runs as root and the non-root owner of a directory cannot read a file; {@code false} if that is unknown. The directory's group is assumed to be that user's only group.
    */
   public static boolean isHiddenFromOwner(Path file, Path directory) {
     try {
@@ -73,16 +77,16 @@ public final class FileRights {
   }
 
   /**
-   * Returns who else can change or replace a file; empty if nobody can. All directories and links
-   * of its path count.
-   *
-   * @return as {@code /etc/a.yml is writable for other users}
+   * Describes how another user can modify or replace a file; empty if none can. All directories and links in its path are checked.
+   * @return a text such as {@code /etc/a.yml is writable for other users}
    */
   public static Optional<String> whoElseWrites(Path file) {
     return whoElseWrites(file, owner(Path.of("/proc/self")).orElse(0));
   }
 
-  /** Returns the same for another user than that of this process, given by its number. */
+  /**
+   * Describes how a user other than root and the given user ID can modify or replace a file; empty if none can.
+   */
   public static Optional<String> whoElseWrites(Path file, int user) {
     try {
       return whoElseWrites(file.toAbsolutePath(), user, MAX_LINKS);
@@ -110,7 +114,7 @@ public final class FileRights {
     if (writer.isPresent() || !Files.isSymbolicLink(path)) {
       return writer;
     }
-    // The path of an open file or pipe, as /dev/stdin, does not matter.
+    // For an open file or pipe, such as /dev/stdin, the target's path is irrelevant.
     return path.startsWith("/proc")
         ? writer(path, user)
         : whoElseWrites(
@@ -122,7 +126,7 @@ public final class FileRights {
     int mode = number(path, "mode", options);
     int type = mode & TYPE;
     if (type == CHARACTER_DEVICE) {
-      // /dev/null, a terminal.
+      // For example /dev/null or a terminal.
       return Optional.empty();
     }
     int owner = number(path, "uid", options);
@@ -131,9 +135,10 @@ public final class FileRights {
           path + " belongs to " + Files.getOwner(path, options) + ", who can change it");
     }
     if (type == LINK || (type == DIRECTORY && (mode & STICKY) != 0)) {
-      return Optional.empty(); // Others can replace nothing there.
+      // Other users cannot replace entries in a sticky directory, and a link's mode is irrelevant.
+      return Optional.empty();
     }
-    // On Debian, each user has a group of the same number.
+    // On Debian, each user has a private group with the same ID.
     boolean isOwnGroup = number(path, "gid", options) == owner;
     int others =
         isOwnGroup && ((mode & GROUP_WRITE) == 0 || !hasAccessList(path))
@@ -145,9 +150,7 @@ public final class FileRights {
   }
 
   /**
-   * Returns whether a file has an access control list (acl(5)). If so, the rights of the group are
-   * the most that any user or group in the list has. Java cannot read it, but {@code ls} marks it
-   * with a plus.
+   * Returns whether a file has an access control list (acl(5)). If so, its group permission bits are the upper limit for every user and group in the list. Java cannot read the list, but {@code ls} marks it with a plus sign.
    */
   private static boolean hasAccessList(Path path) {
     try {

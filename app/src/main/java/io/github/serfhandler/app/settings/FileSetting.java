@@ -41,13 +41,15 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** A file of {@code files.render}. Immutable. */
+/**
+ * One entry of {@code files.render}, which describes a generated file. Immutable.
+ */
 public final class FileSetting {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
   private final Format format;
   private final Fields fields;
-  // Of the defaults for other formats, but with the services that the file names.
+  // For formats other than HAProxy, these are the defaults plus the services that the entry names.
   final HaproxySettings haproxy;
 
   /** The format of a file. */
@@ -86,7 +88,7 @@ public final class FileSetting {
     /** The formats of published configuration. */
     static final List<Format> OF_CONFIGURATION = List.of(JSON, YAML, PROPERTIES, ENV);
 
-    @SuppressWarnings("ImmutableEnumChecker") // Made by List.of.
+    @SuppressWarnings("ImmutableEnumChecker") // Created by List.of, so it is immutable.
     private final List<String> fields;
 
     Format(String... fields) {
@@ -97,7 +99,9 @@ public final class FileSetting {
       return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Returns whether a field has a meaning for this format: some are only for others. */
+    /**
+     * Returns whether a field applies to this format. Some fields are specific to other formats.
+     */
     boolean allows(String field) {
       return fields.contains(field)
           || Stream.of(values()).noneMatch(other -> other.fields.contains(field));
@@ -110,22 +114,30 @@ public final class FileSetting {
     this.haproxy = haproxy;
   }
 
-  /** Returns the published configuration that it shows instead of services. */
+  /**
+   * Returns the configuration key that the file contains instead of services, if any.
+   */
   public Optional<Key> config() {
     return fields.get(FileFields.CONFIG);
   }
 
-  /** Returns the only product in it; empty for all. */
+  /**
+   * Returns the product that the file is restricted to; empty for all products.
+   */
   public Optional<String> product() {
     return fields.get(FileFields.PRODUCT);
   }
 
-  /** Returns the services that a file for HAProxy or nginx always has. */
+  /**
+   * Returns the declared services, which an HAProxy or nginx file always includes.
+   */
   public Set<ServiceName> services() {
     return haproxy.declared();
   }
 
-  /** Returns the files that it is made of. */
+  /**
+   * Returns the input files: the template and the head, if configured.
+   */
   public List<Path> inputs() {
     return Stream.of(FileFields.TEMPLATE, FileFields.HEAD)
         .flatMap(field -> fields.get(field).stream())
@@ -137,7 +149,9 @@ public final class FileSetting {
     return spec(settings).path();
   }
 
-  /** Returns the text for the command line; it has no words for the other options. */
+  /**
+   * Returns the command-line form, which cannot express options other than the format, template and path.
+   */
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder(config().isPresent() ? "config" : format.word());
@@ -149,10 +163,8 @@ public final class FileSetting {
   }
 
   /**
-   * Returns the files to keep current: the default ones, unless they are turned off, and those of
-   * {@code files.render}, which replace a default file with the same path.
-   *
-   * @throws SettingsException if two files of {@code files.render} do not fit together
+   * Returns the files to keep up to date: the default files, unless they are disabled, and those of {@code files.render}, which replace a default file with the same path.
+   * @throws SettingsException if two entries of {@code files.render} conflict
    */
   public static List<FileSpec> specs(Settings settings) {
     List<FileSpec> defaults =
@@ -215,7 +227,9 @@ public final class FileSetting {
     return program.argv().contains("-exec") || program.argv().contains("-I");
   }
 
-  /** Returns the name of the block that this node has made beside another serf-handler. */
+  /**
+   * Returns this instance's own block name if the file already has such a block, created because another serf-handler shares the file; otherwise an empty name.
+   */
   private static String block(Path path, Settings settings) {
     String own = Originals.blockName(settings.value(SettingsTable.CONF_DIR));
     try {
@@ -225,7 +239,7 @@ public final class FileSetting {
           .map(existing -> own)
           .orElse("");
     } catch (StoreException e) {
-      return ""; // Who writes it reports it.
+      return ""; // The error is reported when the file is written.
     }
   }
 
@@ -282,7 +296,8 @@ public final class FileSetting {
   private NginxRenderer.Options nginxOptions() {
     String method =
         switch (fields.get(FileFields.BALANCE).orElse(Balance.ROUNDROBIN)) {
-          case ROUNDROBIN, FIRST -> ""; // nginx has no "first"; it is rejected before.
+          // nginx has no "first" method; validation has already rejected it.
+          case ROUNDROBIN, FIRST -> "";
           case LEASTCONN -> "least_conn";
           case RANDOM -> "random two least_conn";
           case SOURCE -> "hash $remote_addr consistent";
@@ -303,9 +318,7 @@ public final class FileSetting {
   }
 
   /**
-   * Returns the settings for HAProxy with what the other files determine. Where one HAProxy loads
-   * several files, each service has its backend in one of them: the one that names it, else the
-   * first.
+   * Returns this file's HAProxy settings, adjusted for the other files. If one HAProxy loads several files, each service's backend goes into exactly one of them: the file that names the service, or else the first.
    */
   private HaproxySettings completeHaproxy(List<FileSetting> all) {
     Set<ServiceName> named = new HashSet<>();
@@ -334,8 +347,7 @@ public final class FileSetting {
   }
 
   /**
-   * Rejects binds of one HAProxy that overlap. Without a socket and a reload, several may run, for
-   * example in containers.
+   * Rejects overlapping binds within one HAProxy. Files with neither a socket nor a reload command are not compared with each other, because they may belong to different HAProxy instances, for example in containers.
    */
   private static void requireDistinctBinds(List<FileSetting> files) {
     Map<Bind, FileSetting> seen = new LinkedHashMap<>();

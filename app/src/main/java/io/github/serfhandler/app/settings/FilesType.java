@@ -22,8 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A file to write: {@code FORMAT}, {@code FORMAT=PATH} or {@code template=IN[:OUT]}, or a mapping
- * with more options. Immutable.
+ * The settings type of a generated file: {@code FORMAT}, {@code FORMAT=PATH}, {@code template=IN[:OUT]}, or a mapping with more options. Immutable.
  */
 final class FilesType extends MappingType<FileSetting> {
   private static final String CHECK_EXAMPLE = "[haproxy, -c, -f, \"" + Program.FILE + "\"]";
@@ -62,7 +61,9 @@ final class FilesType extends MappingType<FileSetting> {
     static final Field<Boolean> ZONE = field("zone", ValueTypes.onOff());
     static final Field<List<String>> BIND = field("bind", ValueTypes.texts("BIND", ","));
 
-    /** Those that a single service can have, too. */
+    /**
+     * The fields that can also be set for an individual service.
+     */
     static final List<Field<?>> OF_A_SERVICE = List.of(PROTOCOL, BALANCE, HOST, BIND);
 
     private static <T> Field<T> field(String name, ValueType<T> type) {
@@ -135,7 +136,9 @@ final class FilesType extends MappingType<FileSetting> {
     return new FileSetting(format, fields, haproxy(fields, services));
   }
 
-  /** Returns the format of a configuration, which may follow from the ending of its path. */
+  /**
+   * Returns the format of a configuration file, which defaults to that of its file extension.
+   */
   private static Format configFormat(Fields fields) {
     String path = fields.get(FileFields.PATH).map(Path::toString).orElse("");
     String ending = path.substring(path.lastIndexOf('.') + 1).replace("yml", "yaml");
@@ -217,7 +220,7 @@ final class FilesType extends MappingType<FileSetting> {
         fields.get(FileFields.SERVICES).orElse(Map.of()).entrySet()) {
       String text = entry.getKey();
       try {
-        // A service has the form of a key.
+        // A service name has the same syntax as a key.
         Key name = Key.parse(text.indexOf('/') < 0 ? product.orElse("") + "/" + text : text);
         if (name.product().equals(product.orElse(name.product()))) {
           services.put(new ServiceName(name.product(), name.name()), entry.getValue());

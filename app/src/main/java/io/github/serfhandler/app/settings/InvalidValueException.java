@@ -6,18 +6,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A value that cannot be used. The message has the value, the reason and the remedy: {@code "30" is
- * not a duration; write for example 30s}.
+ * Thrown for an invalid value. The message contains the value, the reason and the remedy: {@code "30" is not a duration; write for example 30s}.
  */
 public final class InvalidValueException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
   private final List<LineError> problems;
 
-  /** A message for a line of the settings file, from 1; 0 if the value is from elsewhere. */
+  /**
+   * An error message with its 1-based line in the settings file; the line is 0 if the value came from elsewhere.
+   */
   record LineError(int line, String message) {}
 
-  /** For a value, and the rest of a sentence that begins with it. */
+  /**
+   * Creates an exception whose message is the quoted value followed by {@code reason}, which completes the sentence.
+   */
   public InvalidValueException(String value, String reason) {
     this(
         0,
@@ -37,10 +40,9 @@ public final class InvalidValueException extends IllegalArgumentException {
   }
 
   /**
-   * Returns the problems of a value in the settings file: several for a list.
-   *
-   * @param prefix begins each message
-   * @param line the line of the value, for problems without one
+   * Returns the errors of a value in the settings file. A list can have several.
+   * @param prefix prepended to each message
+   * @param line the line of the value, used for errors that have no line of their own
    */
   static List<LineError> problems(IllegalArgumentException e, String prefix, int line) {
     List<LineError> problems = new ArrayList<>();

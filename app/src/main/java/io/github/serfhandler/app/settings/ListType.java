@@ -5,25 +5,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A list: a sequence in the settings file, or a text with separators. Equal entries count once.
- * Immutable.
- *
+ * The settings type of a list, written as a YAML sequence or as a string with separators. Duplicate entries are dropped. Immutable.
  * @param <E> the type of an entry
  */
 class ListType<E> extends ValueType<List<E>> {
   final ValueType<E> entry;
   private final String separators;
 
-  /** Creates a type whose texts have one entry a line. */
+  /**
+   * Creates a list type whose string form has one entry per line.
+   */
   ListType(ValueType<E> entry) {
     this(entry, entry.placeholder(), "\n");
   }
 
   /**
-   * Creates a type.
-   *
-   * @param separators the characters between the entries of a text; a line break is always one. The
-   *     first one is used to print a list.
+   * Creates a list type.
+   * @param separators the characters that separate entries in the string form, in addition to line breaks; the first is used to format a list
    */
   ListType(ValueType<E> entry, String placeholder, String separators) {
     super(placeholder);
@@ -47,7 +45,9 @@ class ListType<E> extends ValueType<List<E>> {
     return List.copyOf(entries);
   }
 
-  /** Reads a sequence or a text; a mapping is the only entry. */
+  /**
+   * Reads a sequence or a string. A mapping is read as a list with one entry.
+   */
   @Override
   List<E> read(YamlNode node) {
     if (node.fields() != null) {
@@ -83,7 +83,7 @@ class ListType<E> extends ValueType<List<E>> {
       String what = item.items() == null ? "empty" : "a list";
       throw new InvalidValueException(item.line(), "an entry is " + what + "; write a text");
     }
-    // A script may have several lines.
+    // Do not split the entry: a script may span several lines.
     return separators.equals("\n") ? List.of(entry.parse(text.strip())) : parse(text);
   }
 

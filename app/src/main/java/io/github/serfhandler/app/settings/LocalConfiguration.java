@@ -10,11 +10,8 @@ import java.time.Clock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's configuration directory, once for a resident process and across its reloads: the
- * store, the index of its keys, and the tags of services. The comparison with other nodes, the
- * handlers, the API and the dashboard use the same ones. Thread-safe.
- *
- * <p>Settings that name another directory replace all three.
+ * The shared objects for this node's configuration directory: the store, the index of its keys, and the service metadata. A long-running process has one set of them, which survives reloads and is used by configuration sync, the handlers, the API and the dashboard. Thread-safe.
+ * <p>If new settings name another directory, all three are replaced.
  */
 public final class LocalConfiguration implements AutoCloseable {
   @GuardedBy("this")
@@ -26,17 +23,20 @@ public final class LocalConfiguration implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable MetadataWatcher metadata;
 
-  /** Creates one that has read nothing. */
   public LocalConfiguration() {}
 
-  /** Returns the store, which works with these settings from now on. */
+  /**
+   * Returns the store, after applying these settings to it.
+   */
   public synchronized ConfigStore store(Settings settings) {
     ConfigStore current = open(settings);
     ConfigStoreSettings.reload(settings, current);
     return current;
   }
 
-  /** Returns the index of the directory that the settings name. Who gets it has to close it. */
+  /**
+   * Returns a shared reference to the index of the configured directory. The caller must close it.
+   */
   public synchronized ConfigIndex index(Settings settings) {
     ConfigStore current = open(settings);
     if (index == null) {
@@ -45,9 +45,11 @@ public final class LocalConfiguration implements AutoCloseable {
     return index.share();
   }
 
-  /** Returns the tags and metadata of services in the directory that the settings name. */
+  /**
+   * Returns the watcher of service tags and metadata in the configured directory.
+   */
   public synchronized MetadataWatcher metadata(Settings settings) {
-    ConfigStore unused = open(settings); // Ends the follower of another directory.
+    ConfigStore unused = open(settings); // This closes the watcher if the directory has changed.
     if (metadata == null) {
       metadata =
           new MetadataWatcher(
@@ -68,7 +70,9 @@ public final class LocalConfiguration implements AutoCloseable {
     return store;
   }
 
-  /** Ends what follows the directory. */
+  /**
+   * Stops watching the directory.
+   */
   @Override
   public synchronized void close() {
     if (metadata != null) {

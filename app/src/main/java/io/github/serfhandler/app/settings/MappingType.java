@@ -3,15 +3,15 @@ package io.github.serfhandler.app.settings;
 import java.util.List;
 
 /**
- * The type of a value that the settings file describes as a mapping, as a check or a script. The
- * fields are made when the first one is read. Immutable.
- *
+ * The settings type of a value that is written as a YAML mapping, such as a check or a script. The field definitions are created when the first mapping is read. Immutable.
  * @param <T> the type of a value
  */
 abstract class MappingType<T> extends ValueType<T> {
   private final String example;
 
-  /** Creates a type; {@code example} is a value in the settings file. */
+  /**
+   * Creates a type. {@code example} is a sample value for error messages.
+   */
   MappingType(String placeholder, String example) {
     super(placeholder);
     this.example = example;
@@ -21,9 +21,8 @@ abstract class MappingType<T> extends ValueType<T> {
   abstract List<Fields.Field<?>> fields();
 
   /**
-   * Returns the value of a mapping.
-   *
-   * @throws IllegalArgumentException if the fields do not fit together
+   * Converts the fields of a mapping to a value.
+   * @throws IllegalArgumentException if the fields conflict
    */
   abstract T of(Fields fields);
 

@@ -1,14 +1,14 @@
 package io.github.serfhandler.app.settings;
 
 /**
- * Where a value is from. Immutable.
- *
+ * Where the value of a setting came from. Immutable.
  * @param source the kind of origin
- * @param place the origin for messages: {@code default}, {@code conf.yml:7}, {@code SERF_RPC_ADDR},
- *     {@code --rpc-addr}
+ * @param place the origin as shown in messages: {@code default}, {@code conf.yml:7}, {@code SERF_RPC_ADDR}, {@code --rpc-addr}
  */
 public record Origin(Source source, String place) {
-  /** The kinds of origins. A later one overrides an earlier one. */
+  /**
+   * The kinds of origin, in increasing order of precedence.
+   */
   public enum Source {
     DEFAULT,
     FILE,

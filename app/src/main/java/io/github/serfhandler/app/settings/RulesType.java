@@ -9,7 +9,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A rule for published configuration, always a mapping. Immutable. */
+/**
+ * The settings type of a rule for published configuration, which is always a mapping. Immutable.
+ */
 final class RulesType extends MappingType<Rule> {
   static final class RuleFields {
     static final List<Field<?>> ALL = new ArrayList<>();
@@ -27,7 +29,9 @@ final class RulesType extends MappingType<Rule> {
     static final Field<Boolean> LOG_OUTPUT = Field.in(ALL, "log_output", ValueTypes.onOff());
     static final Field<Boolean> ROLLING = Field.in(ALL, "rolling", ValueTypes.rolling());
 
-    /** The file can belong to an application, which must not end discovery if it is missing. */
+    /**
+     * Loads a schema. An unreadable file gives an unusable schema instead of an error, because it may belong to an application, whose absence must not stop discovery.
+     */
     private static Schema schema(String path) {
       Path file = ValueTypes.path("FILE").parse(path);
       String text;

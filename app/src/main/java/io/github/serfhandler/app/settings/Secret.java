@@ -2,7 +2,9 @@ package io.github.serfhandler.app.settings;
 
 import java.nio.file.Path;
 
-/** A text that must not be printed; {@link #toString} hides it. Immutable. */
+/**
+ * A string that must not be printed; {@link #toString} hides it. Immutable.
+ */
 public final class Secret {
   private static final int MAX_BYTES = 4096;
 
@@ -22,10 +24,9 @@ public final class Secret {
   }
 
   /**
-   * Reads a secret from its file, without line ends at its end.
-   *
-   * @param type checks it
-   * @throws IllegalArgumentException if there is none; the message has the file and the remedy
+   * Reads a secret from a file, removing trailing line breaks.
+   * @param type validates the secret
+   * @throws IllegalArgumentException if the file has no valid secret; the message gives the file and the remedy
    */
   static Secret read(Path path, ValueType<Secret> type) {
     String text = SmallFile.read(path, MAX_BYTES);
@@ -38,12 +39,16 @@ public final class Secret {
     return type.parse(text);
   }
 
-  /** The type of a secret. An empty text means none. */
+  /**
+   * The settings type of a secret. An empty string means that there is no secret.
+   */
   static final class Type extends ValueType<Secret> {
     private final int minLength;
     private final int maxLines;
 
-    /** Creates a type; its text may have several secrets, one a line. */
+    /**
+     * Creates a type whose value may contain up to {@code maxLines} secrets, one per line.
+     */
     Type(int minLength, int maxLines) {
       super("KEY");
       this.minLength = minLength;

@@ -15,30 +15,27 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A directory with Consul's service definitions. What is wrong, perhaps since the power failed
- * while it was written, does not affect the other services.
- *
- * @param texts the text of each file, by its path
- * @param services those of the settings and of the files
- * @param problems why parts of the files cannot be used: one line each, with the file
+ * The contents of a directory of Consul service definitions. An invalid file, for example one truncated by a power failure, does not affect the other services.
+ * @param texts the text of each file, by path
+ * @param services the services from the settings and from the files
+ * @param problems why parts of the files cannot be used: one line each, naming the file
  */
 record ServicesDir(Map<String, String> texts, List<LocalService> services, List<String> problems) {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
   private static final String PATTERN = "*.{json,JSON,Json,hcl}";
 
   /**
-   * Reads the files.
-   *
-   * @param configured the services of the settings
-   * @param isTrusted whether files that other users can write are accepted; their checks may run
-   *     programs
+   * Reads the service definitions in a directory.
+   * @param configured the services from the settings
+   * @param isTrusted whether to accept files that other users can write, although their checks may run programs
    */
   static ServicesDir read(List<LocalService> configured, Path directory, boolean isTrusted) {
     Map<String, String> texts = new TreeMap<>();
     List<String> problems = new ArrayList<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, PATTERN)) {
       for (Path file : files) {
-        boolean isHcl = file.toString().endsWith(".hcl"); // No check of it ever runs.
+        // The checks in an HCL file are never run, so its permissions do not matter.
+        boolean isHcl = file.toString().endsWith(".hcl");
         if (isHcl && !Files.isReadable(file)) {
           LOG.log(
               Level.WARNING,

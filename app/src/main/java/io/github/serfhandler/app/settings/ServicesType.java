@@ -14,8 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A service that this node runs: an entry as in the tag {@code svc}, also without a product, or a
- * mapping with more options. Immutable.
+ * The settings type of a local service: an entry in the notation of the {@code svc} tag, where the product is optional, or a mapping with more options. Immutable.
  */
 final class ServicesType extends MappingType<LocalService> {
   static final class ServiceFields {
@@ -65,7 +64,7 @@ final class ServicesType extends MappingType<LocalService> {
           Map.of(),
           List.of());
     } catch (IllegalArgumentException e) {
-      return super.parse(text); // Fails with an example.
+      return super.parse(text); // This throws an error that includes an example.
     }
   }
 
@@ -87,7 +86,9 @@ final class ServicesType extends MappingType<LocalService> {
         fields.get(ServiceFields.CHECKS).orElse(List.of()));
   }
 
-  /** Names and their values. */
+  /**
+   * The settings type of a mapping from names to strings.
+   */
   static final class Metadata extends ValueType<Map<String, String>> {
     Metadata() {
       super("{NAME: VALUE}");

@@ -3,14 +3,12 @@ package io.github.serfhandler.app.settings;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A setting, declared in {@link SettingsTable}, or an option that only one command has. Two are
- * equal if their keys are. Immutable.
- *
+ * A setting declared in {@link SettingsTable}, or an option of a single command. Two settings are equal if their keys are equal. Immutable.
  * @param <T> the type of its value
- * @param key its key in the YAML file, with dots between the levels; the flag of an option
+ * @param key its dotted key in the YAML file; for an option, its flag
  * @param flag its flag, with the leading {@code --}
  * @param variable its environment variable; empty for an option
- * @param type reads its value
+ * @param type parses its value
  * @param defaultText its default as a user would write it; null for none
  * @param summary one line of help, without a full stop
  */
@@ -27,7 +25,9 @@ public record Setting<T>(
     return new Setting<>(flag, flag, "", type, defaultText, summary);
   }
 
-  /** Returns an option without a value, which is on if it is given. */
+  /**
+   * Creates a boolean option that takes no value and is true when given.
+   */
   public static Setting<Boolean> ofSwitch(String flag, String summary) {
     return option(flag, ValueTypes.given(), "off", summary);
   }
@@ -42,12 +42,16 @@ public record Setting<T>(
     return takesValue() ? flag + "=" + type.placeholder() : flag;
   }
 
-  /** Whether it may be in the YAML file. */
+  /**
+   * Returns whether this setting may appear in the YAML file.
+   */
   public boolean inFile() {
     return !variable.isEmpty() && !key.equals("config");
   }
 
-  /** Returns the summary with the default, and with the variable if it is one of Serf. */
+  /**
+   * Returns the help line: the summary, the default, and the environment variable if it is one that Serf also reads.
+   */
   public String help() {
     boolean hasDefault = takesValue() && defaultText != null && !defaultText.isEmpty();
     String text = hasDefault ? summary + " (default " + defaultText + ")" : summary;
@@ -61,7 +65,7 @@ public record Setting<T>(
     return key;
   }
 
-  // The methods that Java generates for a record cost a command some milliseconds at its start.
+  // Written by hand, because a record's generated methods add milliseconds to startup.
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof Setting<?> setting && setting.key.equals(key);

@@ -27,14 +27,18 @@ public final class Settings {
     return SettingsLoader.load(Map.of(), Map.of());
   }
 
-  /** Returns the same settings for the Serf agent at another address, which needs no key. */
+  /**
+   * Returns a copy that points to the Serf agent at another address and has no RPC key.
+   */
   public Settings withAgent(InetSocketAddress rpcAddr, String origin) {
     Settings changed = with(SettingsTable.RPC_ADDR, rpcAddr, origin);
     changed.values.remove(SettingsTable.RPC_AUTH);
     return changed;
   }
 
-  /** Returns the same settings with another value of one. */
+  /**
+   * Returns a copy in which one setting has a different value.
+   */
   public <T> Settings with(Setting<T> setting, T value, String origin) {
     Map<Setting<?>, Value> changed = new HashMap<>(values);
     changed.put(setting, new Value(value, new Origin(Origin.Source.FLAG, origin), ""));
@@ -42,28 +46,30 @@ public final class Settings {
   }
 
   /**
-   * Reads the settings file and the files of secrets again. Flags and environment stay.
-   *
-   * @throws SettingsException if they cannot be used
+   * Reads the settings file and the secret files again. Flags and environment variables keep their values.
+   * @throws SettingsException if the new settings are invalid
    */
   public Settings reload() {
     return loader.reload();
   }
 
-  /** Returns the path of the settings file and when it was changed last; empty if there is none. */
+  /**
+   * Returns the path and modification time of the settings file; empty if there is none.
+   */
   public String fileVersion() {
     return loader.fileVersion;
   }
 
   /**
-   * Returns why parts of the settings have no effect, because a file that they name is missing or
-   * wrong; one line each.
+   * Returns one line for each part of the settings that has no effect because a file that it names is missing or invalid.
    */
   public List<String> failures() {
     return List.copyOf(loader.failures);
   }
 
-  /** Returns what is wrong, one line each, if these are only the {@link SettingsException#rest}. */
+  /**
+   * Returns the errors, one line each, if these settings are the valid remainder from {@link SettingsException#rest}.
+   */
   public List<String> problems() {
     return List.copyOf(loader.problems);
   }
@@ -73,7 +79,9 @@ public final class Settings {
     return loader.hasFile;
   }
 
-  /** Returns the former names that are in use, so that users can be told the present ones. */
+  /**
+   * Returns the deprecated setting names that are in use, so that users can be told their replacements.
+   */
   public List<FormerName> formerNames() {
     return List.copyOf(loader.formerNames);
   }
@@ -89,7 +97,7 @@ public final class Settings {
     for (Setting<?> setting : SettingsTable.ALL) {
       Value now = values.get(setting);
       Value before = earlier.values.get(setting);
-      // An empty text is a value, too: no products at all.
+      // An empty string differs from no value: for example, it means no products at all.
       if (!Objects.equals(now == null ? null : now.text(), before == null ? null : before.text())) {
         keys.add(setting.key());
       }
@@ -113,15 +121,14 @@ public final class Settings {
   /** Returns the value of a setting; empty if there is none. */
   public <T> Optional<T> get(Setting<T> setting) {
     Value value = values.get(setting);
-    // Each value was made by the type of its setting.
+    // The cast is safe because each value was parsed by its setting's type.
     @SuppressWarnings("unchecked")
     @Nullable T typed = value == null ? null : (@Nullable T) value.value();
     return Optional.ofNullable(typed);
   }
 
   /**
-   * Returns the variables with which {@code serf} and {@code serf-handler} find the same Serf agent
-   * and settings, for the programs that this one starts.
+   * Returns the environment variables for child processes, with which {@code serf} and {@code serf-handler} find the same Serf agent and settings as this process.
    */
   public Map<String, String> variables() {
     Map<String, String> variables = new HashMap<>();
@@ -144,15 +151,16 @@ public final class Settings {
     return value == null ? Origin.DEFAULT : value.origin();
   }
 
-  /** Returns a value as a user would write it; {@code -} for none; a secret is hidden. */
+  /**
+   * Formats a value as a user would write it, or as {@code -} if there is none. Secrets are hidden.
+   */
   public <T> String text(Setting<T> setting) {
     Optional<T> value = get(setting);
     return value.isPresent() ? setting.type().format(value.get()) : "-";
   }
 
   /**
-   * Returns where the published configuration of this node may be: the configuration directory, and
-   * that of the settings file if a flag or the environment names another.
+   * Returns the directories that may hold this node's published configuration: the effective configuration directory and, if a flag or variable overrides it, the one from the settings file.
    */
   public List<Path> configDirs() {
     Path usual = loader.usualConfDir;
@@ -160,7 +168,9 @@ public final class Settings {
     return usual == null || usual.equals(confDir) ? List.of(confDir) : List.of(confDir, usual);
   }
 
-  /** Returns the password of etcd, read again if it is in a file that can be read. */
+  /**
+   * Returns the etcd password, rereading it if it comes from a file that is currently readable.
+   */
   public Secret currentEtcdPassword() {
     Secret first = value(SettingsTable.ETCD_PASSWORD);
     Origin file = origin(SettingsTable.ETCD_PASSWORD_FILE);

@@ -24,8 +24,7 @@ import org.snakeyaml.engine.v2.nodes.Tag;
 import org.snakeyaml.engine.v2.schema.CoreSchema;
 
 /**
- * Parses the YAML text of the settings file. Aliases ({@code *}) and merge keys ({@code <<}) are
- * replaced by what they stand for; tags are rejected. Used once, by one thread.
+ * Parses the YAML text of the settings file. Aliases ({@code *}) and merge keys ({@code <<}) are resolved, and tags are rejected. Used once, by one thread.
  */
 final class SettingsFile {
   static final int MAX_BYTES = 1024 * 1024;
@@ -36,7 +35,9 @@ final class SettingsFile {
 
   private final List<LineError> problems;
 
-  /** What was read, so that aliases of aliases are not expanded again and again. */
+  /**
+   * The nodes converted so far, so that nested aliases are not expanded repeatedly.
+   */
   private final Map<Node, YamlNode> known = new HashMap<>();
 
   private SettingsFile(List<LineError> problems) {
@@ -44,16 +45,16 @@ final class SettingsFile {
   }
 
   /**
-   * Returns the settings of a text by their keys.
-   *
-   * @param problems gets what is wrong; no value of the file is quoted, as it may be a secret
+   * Parses a text into settings by key.
+   * @param problems receives the errors, which never quote a value because it may be a secret
    */
   static Map<String, YamlNode> parse(String text, List<LineError> problems) {
     LoadSettingsBuilder options =
         LoadSettings.builder()
             .setCodePointLimit(MAX_BYTES)
-            .setAllowNonScalarKeys(true); // For a better message.
-    if (text.contains("<<")) { // Only this schema knows merge keys; it loads more classes.
+            // Non-scalar keys are allowed here so that read() can reject them with a better message.
+            .setAllowNonScalarKeys(true);
+    if (text.contains("<<")) { // Only this schema supports merge keys, but it loads more classes.
       options.setSchema(new CoreSchema());
     }
     try {
@@ -86,11 +87,14 @@ final class SettingsFile {
     return Map.of();
   }
 
-  /** Returns the settings that can be read of a text that is not YAML as a whole. */
+  /**
+   * Parses each top-level key separately, to salvage the settings of a text that is not valid YAML as a whole.
+   */
   static Map<String, YamlNode> parts(String text) {
     Map<String, YamlNode> settings = new LinkedHashMap<>();
     int line = 0;
-    for (String part : text.split("(?m)^(?=[^\\s#}\\]-])", -1)) { // Each begins with a key.
+    // Each part begins with a top-level key.
+    for (String part : text.split("(?m)^(?=[^\\s#}\\]-])", -1)) {
       parse("\n".repeat(line) + part, new ArrayList<>()).forEach(settings::putIfAbsent);
       line += part.split("\n", -1).length - 1;
     }
@@ -98,9 +102,8 @@ final class SettingsFile {
   }
 
   /**
-   * Reads a node with all that it contains.
-   *
-   * @param line the line of its key, which differs from its own for an alias
+   * Converts a node recursively.
+   * @param line the line of its key, which for an alias differs from the node's own line
    */
   private YamlNode read(Node node, int line, int depth) {
     if (known.containsKey(node)) {
@@ -147,7 +150,9 @@ final class SettingsFile {
     return result;
   }
 
-  /** Returns the message for a key that is on an earlier line too. */
+  /**
+   * Returns the message for a key that already appears on an earlier line.
+   */
   static String duplicate(int line) {
     return "is set twice; remove one (the other is on line " + line + ")";
   }

@@ -27,8 +27,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the settings of a run. A flag overrides the environment, the environment the file, the file
- * the default. The whole file is checked, also values that are overridden. Not thread-safe.
+ * Loads the settings of a run. In decreasing precedence, values come from flags, the environment, the settings file and the defaults. The whole file is validated, including overridden values. Not thread-safe.
  */
 public final class SettingsLoader {
   /** The settings file of the installed service, which all commands read by default. */
@@ -43,16 +42,22 @@ public final class SettingsLoader {
   private final Map<Setting<?>, Value> values = new HashMap<>();
   private final Settings settings = new Settings(values, this);
 
-  /** What is wrong; one line each. */
+  /**
+   * The errors found, one line each.
+   */
   final List<String> problems = new ArrayList<>();
 
   /** Whether the settings file has been read. */
   boolean hasFile;
 
-  /** Whether the user has typed something that is wrong. */
+  /**
+   * Whether a flag is invalid or an explicitly named settings file is unusable.
+   */
   private boolean isMistyped;
 
-  /** The former names that are in use. */
+  /**
+   * The deprecated setting names that are in use.
+   */
   final List<FormerName> formerNames = new ArrayList<>();
 
   /** See {@link Settings#failures}. */
@@ -61,14 +66,15 @@ public final class SettingsLoader {
   /** The {@link #fileVersion(Path)} of the settings file when it was read. */
   String fileVersion = "";
 
-  /** The configuration directory without flags and environment; null if it is invalid. */
+  /**
+   * The configuration directory before flags and environment variables are applied; null if it is invalid.
+   */
   @Nullable Path usualConfDir;
 
   /**
    * The value of a setting. Immutable.
-   *
    * @param value null if an empty secret overrides another one
-   * @param text what its origin says, to find changes
+   * @param text the unparsed value, used to detect changes
    */
   public record Value(@Nullable Object value, Origin origin, String text) {}
 
@@ -85,20 +91,20 @@ public final class SettingsLoader {
     this.acceptsOpenFile = acceptsOpenFile;
   }
 
-  /** Returns all settings, without a default file. */
+  /**
+   * Loads all settings, without a default settings file.
+   */
   public static Settings load(Map<String, String> environment, Map<String, String> flags) {
     return load(environment, flags, null, SettingsTable.ALL, false);
   }
 
   /**
-   * Returns the settings of a run.
-   *
-   * @param environment the environment; an empty variable counts as not set
-   * @param flags the values of the flags by their names ({@code --rpc-addr})
-   * @param defaultFile the file to read if it exists and no other is named; null for none
+   * Loads the settings of a run.
+   * @param environment the environment; an empty variable is treated as not set
+   * @param flags the flag values by name ({@code --rpc-addr})
+   * @param defaultFile the file to read, if it exists, when no other is specified; null for none
    * @param used the settings that the command uses; the files of other secrets are not read
-   * @param acceptsOpenFile whether root may use a settings file that other users can change; it
-   *     lets them run programs as root
+   * @param acceptsOpenFile whether root may use a settings file that other users can modify, which lets them run programs as root
    * @throws SettingsException if a value is invalid or a file cannot be read
    */
   public static Settings load(
@@ -157,8 +163,7 @@ public final class SettingsLoader {
   }
 
   /**
-   * Returns the path of a file and when it was changed last, with a blank between; empty if it is
-   * not a regular file.
+   * Returns the path and modification time of a file, separated by a space; empty if it is not a regular file.
    */
   public static String fileVersion(Path file) {
     try {
@@ -209,7 +214,8 @@ public final class SettingsLoader {
       formerNames.add(former.get());
     }
     String text = environment.getOrDefault(variable, "");
-    if (text.endsWith("\r")) { // From a file of variables that was saved on Windows.
+    // Strip the CR left by an environment file with Windows line endings.
+    if (text.endsWith("\r")) {
       text = text.substring(0, text.length() - 1);
     }
     if (!text.isEmpty()) {
@@ -217,7 +223,9 @@ public final class SettingsLoader {
     }
   }
 
-  /** Whether a variable of etcdctl counts: for {@code watch etcd} and {@code doctor}, no agent. */
+  /**
+   * Returns whether etcdctl's environment variable applies to a setting. It does for {@code watch etcd} and {@code doctor}, but not for {@code agent}.
+   */
   private boolean acceptsEtcdctl(Setting<?> setting) {
     return setting.key().startsWith("etcd.")
         && value(setting) == null
@@ -226,7 +234,7 @@ public final class SettingsLoader {
   }
 
   private void readFile(Path file, String hintIfUnreadable) {
-    // Checked before it is read: afterwards, others could have replaced it.
+    // Check before reading, because afterwards another user could have replaced the file.
     Optional<String> writer =
         acceptsOpenFile || !FileRights.isRoot() ? Optional.empty() : FileRights.whoElseWrites(file);
     if (writer.isPresent()) {
@@ -236,7 +244,8 @@ public final class SettingsLoader {
       return;
     }
     String text;
-    fileVersion = fileVersion(file.toAbsolutePath()); // Before reading, to miss no change.
+    // Record the version before reading, so that no change is missed.
+    fileVersion = fileVersion(file.toAbsolutePath());
     try {
       text = SmallFile.read(file, SettingsFile.MAX_BYTES);
     } catch (IllegalArgumentException e) {
@@ -244,7 +253,7 @@ public final class SettingsLoader {
       return;
     }
     if (text.isEmpty()) {
-      // As /dev/null, which saves loading the YAML library.
+      // For example /dev/null. Returning early avoids loading the YAML library.
       return;
     }
     hasFile = true;
@@ -264,9 +273,8 @@ public final class SettingsLoader {
   }
 
   /**
-   * Reads the settings of a mapping.
-   *
-   * @param prefix the keys above it, each with a dot
+   * Reads the settings in a mapping.
+   * @param prefix the keys of the enclosing mappings, each followed by a dot
    */
   private void readFields(
       String prefix, Map<String, YamlNode> fields, String file, List<LineError> found) {
@@ -313,7 +321,9 @@ public final class SettingsLoader {
     return setting.type().read(node.requireValue());
   }
 
-  /** Returns why a group cannot have this value, without the value, and what to do. */
+  /**
+   * Returns the error and remedy for a group that has a value instead of nested settings. The value is not quoted.
+   */
   private static String groupProblem(String group, YamlNode node) {
     String text = String.valueOf(node.text());
     for (Setting<?> setting : SettingsTable.ALL) {
@@ -328,9 +338,8 @@ public final class SettingsLoader {
   }
 
   /**
-   * Returns the key that the user probably meant.
-   *
-   * @param above the group before it, if that has nothing in it; else empty
+   * Suggests the key that the user probably meant.
+   * @param above the preceding group if it has no settings; otherwise empty
    */
   private static String hint(String key, String above) {
     Optional<String> confusing = SuspectText.confusing(key);
@@ -360,7 +369,8 @@ public final class SettingsLoader {
     splitEtcdUser();
     requireDistinctServices();
     readServicesDir();
-    for (Rule rule : settings.value(SettingsTable.CONFIG_RULES)) { // Without lambdas, for event.
+    // Avoid lambdas, which would slow the startup of the event command.
+    for (Rule rule : settings.value(SettingsTable.CONFIG_RULES)) {
       if (rule.schema().isPresent() && rule.schema().get().problem().isPresent()) {
         failures.add(schemaFailure(settings, rule.schema().get().problem().get()));
       }
@@ -408,12 +418,16 @@ public final class SettingsLoader {
     requireOrder(SettingsTable.GUARD_WINDOW, SettingsTable.GUARD_HOLD);
   }
 
-  /** Returns the line for a schema that cannot be used. */
+  /**
+   * Returns the message for an unusable schema.
+   */
   public static String schemaFailure(Settings settings, String why) {
     return settings.origin(SettingsTable.CONFIG_RULES) + ": config.rules: " + why;
   }
 
-  /** Adds the services of Consul's files, if the command uses services. */
+  /**
+   * Adds the services from Consul service definitions, if the command uses services.
+   */
   private void readServicesDir() {
     if (used.contains(SettingsTable.SERVICES)
         && value(SettingsTable.SERVICES_DIR) instanceof Path directory) {
@@ -429,7 +443,9 @@ public final class SettingsLoader {
     }
   }
 
-  /** Accepts {@code USER:PASSWORD} as etcdctl does. It overrides a password of less precedence. */
+  /**
+   * Accepts {@code USER:PASSWORD} as etcdctl does. This password overrides one with lower precedence.
+   */
   private void splitEtcdUser() {
     Origin origin = origin(SettingsTable.ETCD_USER);
     if (value(SettingsTable.ETCD_USER) instanceof String text

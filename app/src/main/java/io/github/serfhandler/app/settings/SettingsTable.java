@@ -36,11 +36,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All settings. Flags, YAML keys, environment variables, help, the JSON Schema and most of the
- * reference page follow from this table; further explanations are written in that page.
- *
- * <p>Each has its key in the YAML file, with its flag if that does not follow from the key; its
- * type and its default; then one line of help.
+ * The declarations of all settings. Flags, YAML keys, environment variables, help texts, the JSON Schema and most of the reference page are derived from this table; further explanations are written in that page.
+ * <p>Each declaration gives the YAML key, the flag if it is not derived from the key, the type, the default, and one line of help.
  */
 public final class SettingsTable {
   private static final List<Setting<?>> TABLE = new ArrayList<>();
@@ -338,7 +335,9 @@ public final class SettingsTable {
     return new Declaration<>(List.of(names.split(" ")), type, defaultText);
   }
 
-  /** A setting without its help. */
+  /**
+   * A setting declaration that still lacks its help line.
+   */
   private record Declaration<T>(
       List<String> names, ValueType<T> type, @Nullable String defaultText) {
     /** Sets the line in {@code --help}, without a full stop, and adds the setting to the table. */

@@ -1,8 +1,7 @@
 package io.github.serfhandler.app.settings;
 
 /**
- * Reads and prints the values of a setting or an option. Immutable.
- *
+ * Parses and formats the values of a setting or an option. Immutable.
  * @param <T> the type of a value
  */
 public abstract class ValueType<T> {
@@ -17,15 +16,16 @@ public abstract class ValueType<T> {
     return placeholder;
   }
 
-  /** Returns the bounds of a number or a duration, as {@code 1s to 1h}; else an empty text. */
+  /**
+   * Returns the bounds of a number or a duration, such as {@code 1s to 1h}; empty for other types.
+   */
   public String range() {
     return "";
   }
 
   /**
-   * Returns the value of a text.
-   *
-   * @throws IllegalArgumentException if it is not valid; the message is one line with the remedy
+   * Parses a value.
+   * @throws IllegalArgumentException if it is invalid; the message is one line with the remedy
    */
   public abstract T parse(String text);
 
@@ -41,12 +41,16 @@ public abstract class ValueType<T> {
     return parse(text);
   }
 
-  /** Returns the text of a value, as {@link #parse} reads it; {@code (hidden)} for a secret. */
+  /**
+   * Formats a value in the form that {@link #parse} accepts; a secret becomes {@code (hidden)}.
+   */
   public String format(T value) {
     return value.toString();
   }
 
-  /** Whether its flag may be repeated. */
+  /**
+   * Returns whether a flag of this type may be repeated.
+   */
   public boolean isList() {
     return false;
   }

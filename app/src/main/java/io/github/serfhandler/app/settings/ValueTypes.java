@@ -22,10 +22,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The types of settings and options. Stateless.
- *
- * <p>They are classes, not lambdas, and use no regular expressions for the usual values: the first
- * of these costs some milliseconds, and every command reads all settings.
+ * Factory methods for the types of settings and options. Stateless.
+ * <p>The types are classes rather than lambdas, and use no regular expressions for common values. The first lambda or regular expression in a process costs milliseconds, and every command loads all settings.
  */
 public final class ValueTypes {
   private static final int MAX_SOCKET_BYTES = 107;
@@ -36,7 +34,9 @@ public final class ValueTypes {
     return oneOf(List.of("on", "off"), List.of(true, false));
   }
 
-  /** Returns whether changes must go from node to node. */
+  /**
+   * Returns the type that says whether rolling updates are required.
+   */
   static ValueType<Boolean> rolling() {
     return oneOf(List.of("off", "required"), List.of(false, true));
   }
@@ -46,7 +46,9 @@ public final class ValueTypes {
     return choice("", List.of("on", "off"), List.of(true, false));
   }
 
-  /** Returns a value of an enum, written in small letters. */
+  /**
+   * Returns the type of an enum constant, written in lower case.
+   */
   static <E extends Enum<E>> ValueType<E> oneOf(E[] values) {
     List<String> words = new ArrayList<>();
     for (E value : values) {
@@ -55,7 +57,9 @@ public final class ValueTypes {
     return oneOf(words, List.of(values));
   }
 
-  /** Returns one of some words; the n-th word stands for the n-th value. */
+  /**
+   * Returns a type that accepts one of the given words; the n-th word maps to the n-th value.
+   */
   public static <T> ValueType<T> oneOf(List<String> words, List<T> values) {
     return choice(String.join("|", words), words, values);
   }
@@ -80,14 +84,18 @@ public final class ValueTypes {
     };
   }
 
-  /** Whether a text means a word. Programs that write YAML 1.1 turn {@code on} into true. */
+  /**
+   * Returns whether a text matches a word or a boolean synonym of it. Programs that write YAML 1.1 turn {@code on} into true.
+   */
   private static boolean isWord(String word, String text) {
     return word.equalsIgnoreCase(text)
         || (word.equals("on") && (text.equalsIgnoreCase("true") || text.equalsIgnoreCase("yes")))
         || (word.equals("off") && (text.equalsIgnoreCase("false") || text.equalsIgnoreCase("no")));
   }
 
-  /** Returns a whole number, bounds included. */
+  /**
+   * Returns the type of an integer within inclusive bounds.
+   */
   public static ValueType<Integer> integer(int min, int max) {
     return new ValueType<>("N") {
       @Override
@@ -109,7 +117,9 @@ public final class ValueTypes {
     };
   }
 
-  /** Returns the number of a text, at most 10^15; -1 if it has other characters than digits. */
+  /**
+   * Parses a non-negative integer, capped at 10^15; returns -1 unless the text consists of digits.
+   */
   private static long number(String text) {
     long number = text.isEmpty() ? -1 : 0;
     for (int i = 0; i < text.length() && number >= 0; i++) {
@@ -119,7 +129,9 @@ public final class ValueTypes {
     return number;
   }
 
-  /** Returns a duration, bounds included and written as a user would: {@code 10ms}, {@code 1h}. */
+  /**
+   * Returns the type of a duration within inclusive bounds, which are written as a user would: {@code 10ms}, {@code 1h}.
+   */
   public static ValueType<Duration> duration(String min, String max) {
     return new ValueType<>("DURATION") {
       @Override
@@ -179,7 +191,9 @@ public final class ValueTypes {
     };
   }
 
-  /** Returns a number from 0 to below 1. */
+  /**
+   * Returns the type of a number from 0 (inclusive) to 1 (exclusive).
+   */
   static ValueType<Double> fraction() {
     return new ValueType<>("FRACTION") {
       @Override
@@ -205,12 +219,16 @@ public final class ValueTypes {
     };
   }
 
-  /** Returns a name or address: one line that is not blank, with at most 512 characters. */
+  /**
+   * Returns the type of a single non-blank line of at most 512 characters, such as a name or address.
+   */
   public static ValueType<String> text(String placeholder) {
     return text(placeholder, 512);
   }
 
-  /** Returns a type that accepts any text, also an empty one or one with several lines. */
+  /**
+   * Returns a type that accepts any text, including an empty or multi-line one.
+   */
   public static ValueType<String> freeText(String placeholder) {
     return new ValueType<>(placeholder) {
       @Override
@@ -242,8 +260,7 @@ public final class ValueTypes {
   }
 
   /**
-   * Returns a text that a function converts. Not for {@link SettingsTable}, which every command
-   * loads.
+   * Returns a type that parses with a function. Do not use it in {@link SettingsTable}, because every command loads that class and lambdas slow startup.
    */
   static <T> ValueType<T> converted(String placeholder, Function<String, T> function) {
     return new ValueType<>(placeholder) {
@@ -276,7 +293,9 @@ public final class ValueTypes {
     };
   }
 
-  /** Returns the path of a Unix socket, which cannot be longer in Linux. */
+  /**
+   * Returns the type of a Unix socket path, whose length Linux limits.
+   */
   static ValueType<Path> socket() {
     ValueType<Path> path = path("SOCKET");
     return new ValueType<>(path.placeholder()) {
@@ -291,7 +310,9 @@ public final class ValueTypes {
     };
   }
 
-  /** Returns a list of users, and of groups with {@code %} before them as in sudoers. */
+  /**
+   * Returns the type of a list of users and groups. As in sudoers, a group is prefixed with {@code %}.
+   */
   static ValueType<List<String>> users() {
     ValueType<String> user =
         new ValueType<>("USER") {
@@ -309,7 +330,9 @@ public final class ValueTypes {
     return new ListType<>(user, "USER[,%GROUP...]", ",");
   }
 
-  /** Returns the address of a server. The host is not resolved. */
+  /**
+   * Returns the type of a {@code HOST:PORT} address. The host is not resolved.
+   */
   public static ValueType<InetSocketAddress> address() {
     return new ValueType<>("HOST:PORT") {
       @Override
@@ -358,7 +381,9 @@ public final class ValueTypes {
         : isAddress || host.matches("(?!-)(?=.{0,253}$)(?=.*[A-Za-z_-])[\\w-]+(\\.[\\w-]+)*");
   }
 
-  /** Returns the permissions of a file, as {@code chmod} takes them. */
+  /**
+   * Returns the type of an octal file mode, as accepted by {@code chmod}.
+   */
   static ValueType<Integer> mode() {
     return new ValueType<>("MODE") {
       @Override
@@ -382,7 +407,9 @@ public final class ValueTypes {
     };
   }
 
-  /** Returns patterns of the keys in a store. A flag holds only one. */
+  /**
+   * Returns the type of a list of key patterns for a configuration source. A flag can give only one pattern.
+   */
   static ValueType<List<KeyLayout>> keyLayouts() {
     ValueType<KeyLayout> layout =
         new ValueType<>("PATTERN") {
@@ -399,7 +426,9 @@ public final class ValueTypes {
     };
   }
 
-  /** Returns the name of a product, a service or a block. */
+  /**
+   * Returns the type of a product, service or block name.
+   */
   static ValueType<String> name() {
     return new ValueType<>("NAME") {
       @Override
@@ -412,7 +441,9 @@ public final class ValueTypes {
     };
   }
 
-  /** Returns a list of product names. */
+  /**
+   * Returns the type of a list of product names.
+   */
   static ValueType<List<String>> products() {
     ValueType<String> name = name();
     ValueType<String> nameOrAll =
@@ -425,7 +456,9 @@ public final class ValueTypes {
     return new ListType<>(nameOrAll, "NAME[:NAME...]", ":, \t");
   }
 
-  /** Returns a list of services with their products. */
+  /**
+   * Returns the type of a list of {@code PRODUCT/SERVICE} names.
+   */
   static ValueType<List<ServiceName>> serviceNames() {
     ValueType<ServiceName> service =
         new ValueType<>("PRODUCT/SERVICE") {
@@ -450,12 +483,16 @@ public final class ValueTypes {
     return new ListType<>(text(placeholder), placeholder, separators);
   }
 
-  /** Returns a list of texts with another maximum length, each on a line of its own. */
+  /**
+   * Returns the type of a list of strings, one per line, each with at most {@code max} characters.
+   */
   static ValueType<List<String>> longTexts(String placeholder, int max) {
     return new ListType<>(text(placeholder, max), placeholder, "\n");
   }
 
-  /** Returns a list of {@code NAME=VALUE}; the placeholder has other words for the two. */
+  /**
+   * Returns the type of a list of {@code NAME=VALUE} pairs. The placeholder may name the two parts differently.
+   */
   public static ValueType<List<String>> pairs(String placeholder) {
     ValueType<String> line = text(placeholder);
     ValueType<String> pair =
@@ -471,7 +508,9 @@ public final class ValueTypes {
     return new ListType<>(pair);
   }
 
-  /** Returns a list of servers. Without a scheme, the TLS settings decide, as in etcdctl. */
+  /**
+   * Returns the type of a list of server URLs. If a URL has no scheme, the TLS settings determine it, as in etcdctl.
+   */
   static ValueType<List<String>> endpoints() {
     ValueType<InetSocketAddress> address = address();
     ValueType<String> endpoint =
@@ -487,7 +526,7 @@ public final class ValueTypes {
                 return scheme + address.format(address.parse(rest.substring(0, end)));
               }
             } catch (InvalidValueException e) {
-              // Reported below, without the value, which may have a password.
+              // Reported below, without the value, which may contain a password.
             }
             throw new IllegalArgumentException(
                 "an entry is not the address of a server; write for example http://127.0.0.1:2379"

@@ -5,11 +5,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value in the settings file: a text, a list, a mapping, or nothing (all parts are null).
- * Immutable.
- *
- * @param line the line of its key, or its own in a list, from 1
- * @param fields the values of a mapping by their keys, in their order
+ * A value in the settings file: a string, a list, a mapping, or null (all three components are null). Immutable.
+ * @param line the 1-based line of its key, or its own line in a list
+ * @param fields the values of a mapping by key, in file order
  */
 record YamlNode(
     int line,
@@ -20,7 +18,9 @@ record YamlNode(
     return new YamlNode(0, text, null, null);
   }
 
-  /** Returns the same value for a key on another line. */
+  /**
+   * Returns a copy with a different line number.
+   */
   YamlNode at(int otherLine) {
     return new YamlNode(otherLine, text, items, fields);
   }
@@ -29,7 +29,9 @@ record YamlNode(
     return text == null && items == null && fields == null;
   }
 
-  /** Returns this value; fails if it is nothing. */
+  /**
+   * Returns this node, or fails if it has no value.
+   */
   YamlNode requireValue() {
     if (isNothing()) {
       throw new IllegalArgumentException("has no value; write one or remove the line");
@@ -37,7 +39,9 @@ record YamlNode(
     return this;
   }
 
-  /** Returns the value without lines, so that equal values have equal texts. */
+  /**
+   * Formats the value without line numbers, so that equal values give equal strings.
+   */
   @Override
   public String toString() {
     return text != null ? text : items != null ? items.toString() : String.valueOf(fields);

@@ -8,11 +8,15 @@ import com.github.difflib.patch.DeltaType;
 import com.github.difflib.patch.Patch;
 import java.util.List;
 
-/** Stateless: what differs between two texts, in the unified form; knows of a library for it. */
+/**
+ * Computes the unified diff of two texts, and encapsulates the diff library. Stateless.
+ */
 public final class LineDiff {
   private static final int CONTEXT = 3;
 
-  /** The search for the shortest difference takes time quadratic in the changed lines. */
+  /**
+   * Limit for the search for a minimal diff, whose time is quadratic in the number of changed lines.
+   */
   private static final int MAX_CHANGED_LINES = 3000;
 
   private static final String RED = "\u001b[31m";
@@ -23,8 +27,7 @@ public final class LineDiff {
   private LineDiff() {}
 
   /**
-   * Returns the lines of the difference, or none for equal texts. If thousands of lines differ, the
-   * difference replaces the whole text.
+   * Returns the lines of the diff; none for equal texts. If thousands of lines differ, the diff replaces the whole text.
    */
   public static List<String> of(
       String oldName, List<String> old, String newName, List<String> next) {
@@ -59,7 +62,9 @@ public final class LineDiff {
     public void diffEnd() {}
   }
 
-  /** The lines of a difference with the colours that git gives them. */
+  /**
+   * Colours the lines of a diff as git does.
+   */
   public static List<String> coloured(List<String> diff) {
     return diff.stream().map(LineDiff::coloured).toList();
   }

@@ -10,8 +10,7 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * What is wrong on several nodes, each reason once: {@code web1, web2, web3 and 17 more:
- * haproxy.cfg is rejected by its check}. Stateless.
+ * Formats the problems of several nodes, grouped by reason: {@code web1, web2, web3 and 17 more: haproxy.cfg is rejected by its check}. Stateless.
  */
 public final class NodeReasons {
   private static final int MAX_NAMES = 5;
@@ -19,12 +18,16 @@ public final class NodeReasons {
 
   private NodeReasons() {}
 
-  /** Returns the names of nodes in their order; of many, the first ones. */
+  /**
+   * Lists node names in the given order, abbreviating a long list.
+   */
   public static String names(Collection<String> nodes) {
     return nodes.size() <= MAX_NAMES ? Names.of(nodes, ", ", MAX_NAMES) : Names.of(nodes);
   }
 
-  /** Returns the nodes of each reason, those of the most frequent one first. */
+  /**
+   * Groups nodes by reason, the most frequent reason first.
+   */
   public static Map<String, List<String>> group(SortedMap<String, String> reasons) {
     Map<String, List<String>> nodes = new LinkedHashMap<>();
     reasons.forEach(

@@ -1,4 +1,6 @@
-/** Parts of what several commands print: differences, lists of nodes, words of a shell. */
+/**
+ * Formatting shared by several commands: diffs, node lists and shell quoting.
+ */
 @NullMarked
 package io.github.serfhandler.app.text;
 

@@ -50,7 +50,9 @@ class AgentTest {
     assertThat(warnings).hasSize(1);
   }
 
-  /** Otherwise the old settings could not open it again after a reload that fails. */
+  /**
+   * Otherwise the port could not be reopened with the old settings after a failed reload.
+   */
   @Test
   void closesThePeerPortIfItCannotStart() throws Exception {
     int port = FreePort.find();
@@ -69,7 +71,9 @@ class AgentTest {
         .hasMessageStartingWith("--peer-listen: peer.listen: unknown host unknown.invalid; ");
   }
 
-  /** Fails, since the file of the signing key is missing. */
+  /**
+   * Tries to start the listeners, which fails because the signing key file is missing.
+   */
   private void listen(String peerListen) throws Exception {
     Settings settings =
         SettingsLoader.load(

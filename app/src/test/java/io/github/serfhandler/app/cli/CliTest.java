@@ -203,7 +203,9 @@ class CliTest {
                 + " --log-level=debug for the trace\n");
   }
 
-  /** The second one is what Java throws for a class that could not be loaded before. */
+  /**
+   * Returns two errors caused by lack of memory. Java throws the second for a class whose initialization failed earlier.
+   */
   static List<Error> suggestsTheVariableForMoreMemory() {
     Error unusable = new NoClassDefFoundError("Could not initialize class a.B");
     Throwable unused =
@@ -228,7 +230,9 @@ class CliTest {
                 + " SERF_HANDLER_HEAP=\\d+m in the environment\n");
   }
 
-  /** More memory would not help. */
+  /**
+   * Java reports this failure as an {@code OutOfMemoryError}, but more memory would not help.
+   */
   @Test
   void namesTheLimitOfProcessesIfAThreadCannotStart() {
     command =
@@ -292,7 +296,9 @@ class CliTest {
     assertThat(out.toString(StandardCharsets.UTF_8)).isEqualTo("größe\n");
   }
 
-  /** systemd would stop the application. */
+  /**
+   * If the command failed, systemd would stop the application.
+   */
   @Test
   void aFaultOfDiscoveryIsAWarningInTheUnitOfAnApplication() {
     Map<String, String> beside = Map.of("INVOCATION_ID", "1", "MAINPID", "7");

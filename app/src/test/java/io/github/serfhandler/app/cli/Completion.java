@@ -19,7 +19,9 @@ import java.util.Set;
  * into the files {@code completion-SHELL.txt}.
  */
 public final class Completion {
-  /** What {@link #words} returns for the name of a file. */
+  /**
+   * The result of {@link #words} for a placeholder that stands for a file name.
+   */
   private static final String FILE = "FILE";
 
   /** Each suggestion with the commands that it can follow. */
@@ -28,8 +30,7 @@ public final class Completion {
   private final Set<String> groups = new LinkedHashSet<>(List.of("help"));
 
   /**
-   * What can follow a command.
-   *
+   * A flag, subcommand or argument that can follow a command.
    * @param word a flag, or the next word of the command; empty for an argument
    * @param value the placeholder of the value of a flag; empty for none
    */
@@ -72,7 +73,9 @@ public final class Completion {
         .add(after);
   }
 
-  /** Returns the words of a choice as {@code on|off}; {@link #FILE} for the name of a file. */
+  /**
+   * Returns the alternatives of a placeholder such as {@code on|off}, or {@link #FILE} if it stands for a file name.
+   */
   private static String words(String placeholder) {
     return placeholder.matches("\\[?(FILE|DIR|JAR)\\b.*|.*\\[FILE]")
         ? FILE
@@ -108,7 +111,9 @@ public final class Completion {
             String.join("|", commands), suggestion.word() + equals, words(suggestion.value()));
   }
 
-  /** Returns a line that adds a command, or a flag or argument as {@code _arguments} has it. */
+  /**
+   * Returns a zsh line that adds a command, or a flag or argument in the syntax of {@code _arguments}.
+   */
   private static String zsh(Suggestion suggestion, List<String> commands) {
     String words = words(suggestion.value());
     String action = words.equals(FILE) ? "_files" : "(" + words + ")";

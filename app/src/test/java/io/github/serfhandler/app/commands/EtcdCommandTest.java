@@ -36,7 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the command in this process with a fake agent. */
+/**
+ * Runs the {@code etcd} command in this process with a fake Serf agent.
+ */
 class EtcdCommandTest {
   private static final String OK = "{\"user\":\"me\"}";
 
@@ -193,7 +195,7 @@ class EtcdCommandTest {
           .hasLineCount(1);
       assertThat(sent(fleet).version().number()).isEqualTo(912);
     }
-    // By hand, everybody takes the same index again.
+    // In manual runs, users tend to pass the same index again.
     try (FakeFleet fleet = new FakeFleet().holds("node2", 900)) {
       assertThat(run(v2("set", "/shop/db", "1", OK), fleet.option()).out())
           .isEqualTo("propagated\n");
@@ -236,7 +238,9 @@ class EtcdCommandTest {
     }
   }
 
-  /** Earlier versions look like that, and would ignore a number below theirs. */
+  /**
+   * Nodes with an earlier release also appear to run only Serf, and they would ignore a version number lower than their own.
+   */
   @Test
   void waitsAsLongAsSerfIfAllAskedNodesSeemToHaveOnlySerf() throws IOException {
     String known =
@@ -332,7 +336,7 @@ class EtcdCommandTest {
               "--config-fleet=test",
               "--trusted=" + pair.publicKey().text());
       assertThat(run.out()).isEqualTo("propagated\n");
-      // The answer of node1 is not signed.
+      // The response of node1 is not signed.
       assertThat(sent(fleet).version().number()).isEqualTo(12);
       assertThat(sent(fleet).signature()).isPresent();
     }
@@ -352,7 +356,9 @@ class EtcdCommandTest {
     }
   }
 
-  /** Each run would make up another one, and the nodes would reject that. */
+  /**
+   * Otherwise each run would generate a different cluster identity, and the nodes would reject the signature.
+   */
   @Test
   void signsForNoFleetIfNobodyNamesOne() throws IOException {
     SigningKey.Pair pair = SigningKey.generate("ops");

@@ -40,7 +40,9 @@ class ForkedNodeTest {
         .isEmpty();
   }
 
-  /** Serf may still start {@code event} after somebody has installed the service. */
+  /**
+   * Serf may still invoke {@code event} after the daemon has been installed.
+   */
   @Test
   void leavesTheCommandsOfRulesToAnAgentWithTheSameDirectory() throws Exception {
     Path ran = conf.resolve("ran");

@@ -73,7 +73,9 @@ class LocalServiceCommandsTest {
     return Run.of(command, "shop/web", "--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr());
   }
 
-  /** Writes the states as of this process, which runs. */
+  /**
+   * Writes the check states with the ID of this process, so that their writer appears to be running.
+   */
   private void writeStates(String source) throws IOException {
     Path folder = Files.createDirectories(conf.resolve(".serf-handler"));
     Files.writeString(
@@ -98,7 +100,9 @@ class LocalServiceCommandsTest {
     }
   }
 
-  /** After a reboot, another program can have the process ID of the agent. */
+  /**
+   * After a reboot, another program can have the process ID of the daemon.
+   */
   @Test
   @Tag("slow")
   void doctorReportsAnAgentThatHasEnded() throws Exception {
@@ -110,7 +114,7 @@ class LocalServiceCommandsTest {
          "instances": 6}
         """
             .formatted(ProcessHandle.current().pid()));
-    // Otherwise the doctor waits for the list of an agent that has just started.
+    // Without this file, {@code doctor} waits for the problem list of a daemon that has just started.
     Files.writeString(
         folder.resolve("problems.json"),
         "{\"pid\": %d, \"problems\": []}".formatted(ProcessHandle.current().pid()));
@@ -133,7 +137,7 @@ class LocalServiceCommandsTest {
       Run.of(remove)
           .assertFailed(
               1, "cannot remove shop/web:80: it comes from the settings; remove it there");
-      writeStates("tags"); // As the agent lists drained services without checks.
+      writeStates("tags"); // The daemon uses this source for drained services that have no checks.
       assertThat(Run.of(remove).out()).isEqualTo("removed shop/web:80\n");
     }
   }
@@ -151,7 +155,9 @@ class LocalServiceCommandsTest {
     }
   }
 
-  /** Returns the services of an agent with one that has registered under a name with a space. */
+  /**
+   * Returns the local services of a daemon, including one that was registered under a name with a space.
+   */
   private LocalServices registered(Path directory) {
     LocalServices services = new LocalServices(Clock.systemUTC());
     services.open(Factories.store(notice -> {}), directory);
@@ -201,7 +207,9 @@ class LocalServiceCommandsTest {
     }
   }
 
-  /** Nobody writes a status file here, and nobody reads that of the drains again. */
+  /**
+   * In this test, nothing writes a status file or rereads the drain file, so the commands can only work through the socket.
+   */
   @Test
   void askTheAgentAtItsSocket() throws Exception {
     LocalServices services = registered(conf);
@@ -217,7 +225,7 @@ class LocalServiceCommandsTest {
       assertThat(withSocket("checks").out()).containsPattern(place + " +drained ");
       assertThat(withSocket("undrain", "My App").err()).isEqualTo(place + " undrained\n");
       assertThat(services.services().get(0).drained()).isFalse();
-      // The agent has not seen this one yet.
+      // The daemon has not seen this service yet.
       assertThat(withSocket("drain", "shop/web").err()).isEqualTo("shop/web:80 drained\n");
       withSocket("drain", "shop/db").assertFailed(1, "this node has no service \"shop/db\"");
 
@@ -289,7 +297,9 @@ class LocalServiceCommandsTest {
     }
   }
 
-  /** As the unit of an application does, while somebody edits the settings. */
+  /**
+   * The systemd unit of an application may run these commands while the settings are being edited.
+   */
   @Test
   void drainAndReturnWithWrongSettings() throws Exception {
     Path settings = Files.writeString(conf.resolve("wrong.yml"), "gaurd.hold: 30m\n");
@@ -364,7 +374,9 @@ class LocalServiceCommandsTest {
     return waiting("undrain", service, "1s");
   }
 
-  /** Returns its messages. */
+  /**
+   * Runs {@code undrain --wait}, asserts that it succeeds and returns its standard error.
+   */
   private String succeeds(String service) {
     Run done = undrain(service);
     assertThat(done.status()).as(done.toString()).isZero();
@@ -392,12 +404,14 @@ class LocalServiceCommandsTest {
         assertThat(succeeds("shop/api")).contains(notUsed);
       }
     }
-    // Without an agent, nothing is known.
+    // Without a running daemon, the state of the check is unknown.
     writeCheck("critical", "9999-01-01T00:00:00Z");
     assertThat(succeeds("shop/api")).contains(NO_AGENT);
   }
 
-  /** Only then does the word of its users stop the application of a unit: they may lie. */
+  /**
+   * Consumers may send false reports, so their reports fail an application's unit only if the instance listens on loopback alone.
+   */
   @Test
   void seesWhetherAnInstanceListensOnLoopbackAlone() throws IOException {
     InetAddress node = InetAddress.getByName("127.0.0.2");
@@ -413,7 +427,9 @@ class LocalServiceCommandsTest {
     }
   }
 
-  /** Else a busy load balancer counts as an older version, and the service stops while in use. */
+  /**
+   * Otherwise a busy load balancer would be taken for an older release, and the service would stop while it is in rotation.
+   */
   @Test
   @Tag("slow")
   void drainAsksASilentUserAgainOnceItAnswersSomethingElse() {
@@ -454,9 +470,12 @@ class LocalServiceCommandsTest {
     assertThat(drain.err()).contains("lb1: HAProxy uses it").doesNotContain("older versions");
   }
 
-  /** An earlier version looks like Serf alone, and may need more than a second. */
+  /**
+   * A node with an earlier release appears to run only Serf, and may need more than a second to respond.
+   */
   @ParameterizedTest
-  @ValueSource(strings = {"products", "role"}) // Without the tag, its settings name the product.
+  // A node without the tag products can name the product in its settings.
+  @ValueSource(strings = {"products", "role"})
   @Tag("slow")
   void drainWaitsForASlowUserThatSeemsToHaveOnlySerf(String tag) throws IOException {
     knowNoHandlerOnLb1(0);
@@ -504,7 +523,9 @@ class LocalServiceCommandsTest {
     assertThat(agent.requests("query")).hasSize(3);
   }
 
-  /** Answers the next query in this order; each is NODE=TEXT. */
+  /**
+   * Responds to the next query with these responses, in order. Each has the form NODE=TEXT.
+   */
   private void answerNext(String... answers) {
     agent.once(
         "query",
@@ -518,7 +539,9 @@ class LocalServiceCommandsTest {
         });
   }
 
-  /** As after a reboot with wrong settings: Serf has lost the tags, and no agent starts. */
+  /**
+   * Simulates a reboot with invalid settings: Serf has lost the tags, and the daemon does not start.
+   */
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
   @Tag("slow")
@@ -589,7 +612,9 @@ class LocalServiceCommandsTest {
             "shop/web is not drained\n", "shop/web:80 stays out of use: it is in the tag down");
   }
 
-  /** If all instances of a service are, the others go on using it. */
+  /**
+   * If all instances of a service are in the tag {@code down}, consumers fail open and keep using this one.
+   */
   @Test
   @Tag("slow")
   void undrainWithWaitAwaitsTheEndOfTheTagDown() {

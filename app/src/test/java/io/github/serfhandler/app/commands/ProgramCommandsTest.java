@@ -14,7 +14,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code once} with a fake agent, and what it and {@code run} refuse. */
+/**
+ * Tests {@code once} with a fake Serf agent, and the arguments that {@code once} and {@code run} reject.
+ */
 class ProgramCommandsTest {
   @TempDir Path folder;
 

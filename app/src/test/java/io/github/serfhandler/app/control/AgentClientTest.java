@@ -17,7 +17,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands show the usual ways: see LocalServiceCommandsTest and WhyCommandTest. */
+/**
+ * Tests edge cases. LocalServiceCommandsTest and WhyCommandTest cover the common ones.
+ */
 class AgentClientTest {
   @TempDir private Path conf;
 
@@ -57,7 +59,9 @@ class AgentClientTest {
     }
   }
 
-  /** Root may open any file, but no directory in its place. */
+  /**
+   * A directory stands in for an unreadable lock file, because root can open any file.
+   */
   @Test
   void whoCannotOpenTheLockLooksForTheProcess() throws IOException {
     Path unused = Files.createDirectories(AgentClient.lockFile(conf));

@@ -88,7 +88,7 @@ class DevClusterIT {
   @Test
   void detectsAProgramThatOpenedThePortFirst() throws Exception {
     InetSocketAddress rpc = rpc(6);
-    // Opens the port after the check that it is free, and before the agent does.
+    // The other program opens the port after the check for a free port, but before the Serf agent does.
     waitForTheOtherProgram();
     List<Listener> others = new ArrayList<>();
     BooleanSupplier whileStarting =
@@ -145,7 +145,9 @@ class DevClusterIT {
     }
   }
 
-  /** Makes a program serf that starts the real one once the folder has a file "taken". */
+  /**
+   * Writes a {@code serf} wrapper that starts the real program once "taken" exists in the folder.
+   */
   private void waitForTheOtherProgram() throws IOException {
     Path serf =
         Files.writeString(
@@ -220,7 +222,9 @@ class DevClusterIT {
     }
   }
 
-  /** A program that listens and never answers. */
+  /**
+   * A socket that listens and never responds.
+   */
   private static final class Listener implements AutoCloseable {
     private final ServerSocketChannel channel;
 
@@ -233,7 +237,9 @@ class DevClusterIT {
       }
     }
 
-    /** Listens at the first free port from this one on, unless another test is faster. */
+    /**
+     * Listens on the first free port at or above {@code port}. Retries if another test takes that port first.
+     */
     static Listener from(InetAddress host, int port) throws IOException {
       while (true) {
         InetSocketAddress free = DevCluster.freeAddress(host, port);

@@ -34,7 +34,9 @@ class MachineProblemsTest {
     assertThat(look(settings).settings()).isEmpty();
   }
 
-  /** As after a new key for the RPC of Serf. */
+  /**
+   * This happens when Serf's RPC key is rotated.
+   */
   @Test
   void findsSecretsThatWereChangedSinceTheyWereRead() throws IOException {
     Path key = Files.writeString(folder.resolve("rpc.key"), "old");
@@ -63,7 +65,9 @@ class MachineProblemsTest {
     return machine;
   }
 
-  /** FullDiskIT has a full disk. */
+  /**
+   * FullDiskIT covers a full disk.
+   */
   @Test
   void findsNothingWrongWithAHealthyDisk() {
     assertThat(MachineProblems.disk(folder)).isEmpty();

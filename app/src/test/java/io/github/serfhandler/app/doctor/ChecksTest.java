@@ -85,7 +85,9 @@ class ChecksTest {
             "warn boot: serf runs, but does not start when this machine boots - run: systemctl enable serf");
   }
 
-  /** With the own address, Serf joins itself at boot, and does not try the others again. */
+  /**
+   * If the join list contains the node's own address, Serf joins itself at boot and does not retry the other addresses.
+   */
   @Test
   void findsTheOwnAddressInWhatSerfJoins() throws IOException {
     Member self =
@@ -107,7 +109,9 @@ class ChecksTest {
     assertThat(SerfSettings.of(directory)).isEmpty();
   }
 
-  /** Checks an agent with this list in its settings, and the command line of Debian's unit. */
+  /**
+   * Runs the check on a Serf agent that has this {@code retry_join} list and the command line of Debian's unit.
+   */
   private List<String> joins(Member self, String... list) throws IOException {
     Path folder = Files.createDirectories(directory.resolve("root/etc/serf"));
     String texts = String.join("\", \"", list);
@@ -495,7 +499,9 @@ class ChecksTest {
         .endsWith(" - delete it");
   }
 
-  /** With a Serf agent it asks the whole cluster: see ClusterProblemsIT. */
+  /**
+   * With a Serf agent, {@code doctor} queries the whole cluster; ClusterProblemsIT tests that case.
+   */
   @Test
   void showsTheProblemsOfTheResidentAgentWithoutSerf() throws IOException {
     Path folder = Files.createDirectory(directory.resolve(".serf-handler"));

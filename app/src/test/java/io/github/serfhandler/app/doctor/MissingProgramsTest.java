@@ -27,7 +27,9 @@ class MissingProgramsTest {
     Path unused = Files.writeString(folder.resolve("data"), "");
   }
 
-  /** Returns the problems of one entry, in which DIR is the folder. */
+  /**
+   * Returns the problems found in one {@code handlers.scripts} entry. DIR stands for the test's folder.
+   */
   private List<String> problems(String entry) throws IOException {
     String yaml = "handlers.scripts:\n  - " + entry.replace("DIR", folder.toString()) + "\n";
     Path file = Files.writeString(folder.resolve("conf.yml"), yaml);

@@ -21,7 +21,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PortOwnerTest {
   @TempDir private Path folder;
 
-  /** Port 8500 is 2134; 0A is a socket that listens, 01 a connection. */
+  /**
+   * Port 8500 is 2134 in hexadecimal. State 0A is a listening socket, and 01 is an established connection.
+   */
   @ParameterizedTest
   @CsvSource({
     "0100007F:2134, 0A, 127.0.0.1, 1000",

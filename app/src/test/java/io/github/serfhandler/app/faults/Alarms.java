@@ -19,9 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Collects each warning and each critical problem that an operator could see while nothing is
- * wrong: it reads page and metrics of all machines every second, and follows {@code status --watch}
- * on some. Confined to the test's thread.
+ * Collects false alarms: the warnings and critical problems that an operator could see while nothing is wrong. Reads the dashboard and the metrics of all machines every second, and runs {@code status --watch} on some of them. Confined to the test's thread.
  */
 final class Alarms implements AutoCloseable {
   private final List<Host> hosts;
@@ -38,8 +36,7 @@ final class Alarms implements AutoCloseable {
   private volatile String work = "";
 
   /**
-   * Begins to look.
-   *
+   * Starts monitoring the machines.
    * @param watching the machines where {@code status --watch} runs
    */
   Alarms(List<Host> hosts, List<Host> watching) {
@@ -54,7 +51,9 @@ final class Alarms implements AutoCloseable {
     looking = timer.scheduleWithFixedDelay(this::look, 0, 1, TimeUnit.SECONDS);
   }
 
-  /** Names what happens from now on, for the list of alarms. */
+  /**
+   * Sets the name of the current activity, which labels subsequent alarms.
+   */
   void during(String what) {
     work = what;
     known.clear();
@@ -78,7 +77,9 @@ final class Alarms implements AutoCloseable {
     looks.incrementAndGet();
   }
 
-  /** Types {@code status} on a machine. */
+  /**
+   * Runs {@code status} on a machine and records its alarms.
+   */
   void ask(Host host) {
     add("status", host, Views.status(host));
   }
@@ -98,17 +99,22 @@ final class Alarms implements AutoCloseable {
                   host.name(),
                   head,
                   reason);
-      System.out.println("false alarm at " + line); // A run may take an hour.
+      // Printed immediately because a run may take an hour.
+      System.out.println("false alarm at " + line);
       found.add(line);
     }
   }
 
-  /** Returns how often all pages and metrics were read. */
+  /**
+   * Returns how many times the dashboards and metrics of all machines have been read.
+   */
   long looks() {
     return looks.get();
   }
 
-  /** Types {@code status} everywhere, and checks that there was no alarm. */
+  /**
+   * Runs {@code status} on every machine, and asserts that there has been no alarm.
+   */
   void assertNone() {
     hosts.forEach(this::ask);
     assertThat(looking.isDone()).as("whether reading pages and metrics has failed").isFalse();

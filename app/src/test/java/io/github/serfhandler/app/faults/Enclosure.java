@@ -43,7 +43,9 @@ final class Enclosure implements AutoCloseable {
     return made.where("ip link set lo up", "may not set up a network here: needs iproute2");
   }
 
-  /** Runs the first step inside. If it fails, the test is skipped or fails. */
+  /**
+   * Runs a setup script inside the namespaces. If the script fails, the test is skipped or fails.
+   */
   Enclosure where(String script, String reason, String... values) {
     List<String> command = new ArrayList<>(List.of("/bin/sh", "-e", "-c", script, "sh"));
     command.addAll(List.of(values));
@@ -76,12 +78,16 @@ final class Enclosure implements AutoCloseable {
     }
   }
 
-  /** Returns its root directory as seen from outside. */
+  /**
+   * Returns the root directory of the namespaces as seen from outside.
+   */
   private Path root() {
     return Path.of("/proc", String.valueOf(pid), "root");
   }
 
-  /** Returns a path inside as seen from outside. */
+  /**
+   * Converts a path inside the namespaces to one that can be used from outside.
+   */
   Path seen(Path inside) {
     return Path.of(root() + inside.toString());
   }
@@ -91,12 +97,16 @@ final class Enclosure implements AutoCloseable {
     return String.valueOf(pid);
   }
 
-  /** Starts a program inside. It is a child process of this JVM and receives its signals. */
+  /**
+   * Returns a modifier that makes a program start inside the namespaces. The program is still a child of this JVM and receives its signals.
+   */
   Consumer<ProcessBuilder> inside() {
     return builder -> builder.command(inside(builder.command()));
   }
 
-  /** Returns the command that becomes this command inside. */
+  /**
+   * Wraps a command so that it runs inside the namespaces.
+   */
   List<String> inside(List<String> command) {
     return entering(command, "--mount", "--net");
   }
@@ -123,7 +133,9 @@ final class Enclosure implements AutoCloseable {
     }
   }
 
-  /** Runs shell lines inside, which must succeed; {@code $1} and so on are the values. */
+  /**
+   * Runs a shell script inside the namespaces and asserts that it succeeds. The values become {@code $1}, {@code $2} and so on.
+   */
   String run(String script, String... values) {
     List<String> command = new ArrayList<>(List.of("/bin/sh", "-e", "-c", script, "sh"));
     command.addAll(List.of(values));

@@ -26,7 +26,9 @@ final class EtcdPuts implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final Duration LAST_TIMEOUT = Duration.ofMinutes(2);
 
-  /** No value comes twice, so that one of an earlier fault does not count. */
+  /**
+   * Keeps values unique, so that a value from an earlier fault cannot satisfy an assertion.
+   */
   private static final AtomicLong NUMBERS = new AtomicLong();
 
   private final URI target;
@@ -56,7 +58,9 @@ final class EtcdPuts implements AutoCloseable {
     return puts.get();
   }
 
-  /** Returns the number of tries without an answer. */
+  /**
+   * Returns the number of attempts that got no response.
+   */
   long failures() {
     return failures.get();
   }

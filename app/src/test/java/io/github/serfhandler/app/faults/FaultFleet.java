@@ -22,14 +22,17 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Nodes with the service {@code p/web} and the configuration of {@code p}, each with {@code
- * serf-handler agent}. Knows the expected final state. Confined to the test's thread.
+ * A test cluster whose nodes run {@code serf-handler agent} and have the service {@code p/web} and the configuration of {@code p}. Tracks the expected final state. Confined to the test's thread.
  */
 final class FaultFleet {
-  /** The keys to publish. */
+  /**
+   * The number of keys to publish.
+   */
   static final int KEYS = 4;
 
-  /** The first port of every node. */
+  /**
+   * The initial service port of every node.
+   */
   static final int FIRST_PORT = 1000;
 
   // Long enough to need several reads, short enough for a user event.
@@ -47,22 +50,30 @@ final class FaultFleet {
   private long updates;
   private int crashes;
 
-  /** The client of a killed program; from then on a Serf agent may crash. */
+  /**
+   * Set once a daemon has been killed. From then on, a Serf agent may crash because it has lost its client.
+   */
   private Optional<FileWatch> fileWatch = Optional.empty();
 
-  /** Polls and compares more often than by default, because the tests wait for it. */
+  /**
+   * Creates a cluster that polls and runs anti-entropy more often than by default, because the tests wait for both.
+   */
   static FaultFleet quick(SerfCluster serf, Programs programs, Path temp) {
     return new FaultFleet(serf, programs, temp, "--config-sync-max=5s", "--poll-members-max=1s");
   }
 
-  /** Uses these options of {@code agent}; {@code HOST} is replaced by the node's address. */
+  /**
+   * Creates a cluster whose daemons get these {@code agent} options. {@code HOST} is replaced by the node's address.
+   */
   FaultFleet(SerfCluster serf, Programs programs, Path temp, String... options) {
     this.serf = serf;
     this.temp = temp;
     this.agents = new ConfigFleet(serf, programs, temp, options);
   }
 
-  /** Starts joined agents and the programs. */
+  /**
+   * Starts and joins the Serf agents, and starts their daemons.
+   */
   List<SerfNode> start(String... names) {
     nodes = serf.startJoined(Stream.of(names).map(FaultFleet::options).toList());
     for (SerfNode node : nodes) {
@@ -96,7 +107,9 @@ final class FaultFleet {
     return agents.conf(node);
   }
 
-  /** Returns the watch of all nodes' files. */
+  /**
+   * Starts watching the files of all nodes.
+   */
   FileWatch watch() {
     List<Path> files = new ArrayList<>();
     for (SerfNode node : nodes) {
@@ -122,7 +135,9 @@ final class FaultFleet {
     return crashes;
   }
 
-  /** Creates a version of a key above all earlier ones, and counts it as published. */
+  /**
+   * Creates an update of a random key with a version above all earlier ones, and records it as published.
+   */
   Update next(Random random) {
     updates++;
     Update update = ConfigFleet.update("key" + random.nextInt(KEYS), updates, text(updates));
@@ -139,35 +154,41 @@ final class FaultFleet {
     }
   }
 
-  /** Changes the port of a node to the next one. */
+  /**
+   * Increments the service port of a node.
+   */
   void movePort(SerfNode node) {
     updates++;
     node.setTag("svc", "p/web:" + ports.merge(node.name(), 1, Integer::sum));
   }
 
-  /** Kills the program of a node with SIGKILL. */
+  /**
+   * Kills the daemon of a node with SIGKILL.
+   */
   void kill(SerfNode node) {
     PackagedProgram program = program(node);
     program.process().destroyForcibly();
     assertThat(program.status()).as(program.toString()).isEqualTo(137);
   }
 
-  /** Starts the program of a node again, and its Serf agent if that crashed. */
+  /**
+   * Starts the daemon of a node.
+   */
   PackagedProgram handle(SerfNode node) {
     PackagedProgram program = agents.handle(node);
     started.add(program);
     return program;
   }
 
-  /** The Serf agents of these nodes may be down. */
+  /**
+   * Tells the watch that the Serf agents of these nodes may be down.
+   */
   void allowMissing(FileWatch watch, List<SerfNode> some) {
     some.forEach(node -> watch.allowMissing(conf(node).folder(), node.name()));
   }
 
   /**
-   * Restarts the Serf agents that crashed because a client of their event stream disconnected; they
-   * have the first port again. The crash can happen later, so {@link #awaitListening} and {@link
-   * #assertConverged} check again.
+   * Restarts the Serf agents that crashed because a client of their event stream disconnected. Their service port is reset to {@link #FIRST_PORT}. The crash can happen later, so {@link #awaitListening} and {@link #assertConverged} check again.
    */
   void revive(FileWatch watch) {
     fileWatch = Optional.of(watch);
@@ -194,12 +215,16 @@ final class FaultFleet {
     }
   }
 
-  /** Whether the program of a node receives events. */
+  /**
+   * Returns whether the daemon of a node receives events.
+   */
   boolean isListening(SerfNode node) {
     return program(node).err().contains(LISTENING);
   }
 
-  /** Waits until the program of a node receives events. */
+  /**
+   * Waits until the daemon of a node receives events.
+   */
   void awaitListening(SerfNode node) {
     Waiting.until(
         "the program of " + node.name(),
@@ -214,8 +239,7 @@ final class FaultFleet {
    * else.
    */
   void assertConverged() {
-    // The programs keep their connection to the current agents, so that these do not crash any
-    // more.
+    // Once the daemons stay connected to the current Serf agents, those agents cannot crash again.
     nodes.forEach(this::awaitListening);
     assertConfigured(nodes);
     for (SerfNode node : nodes) {
@@ -244,7 +268,7 @@ final class FaultFleet {
       assertThat(new Remains(temp.resolve(node.name())).damage()).isEmpty();
       assertThat(program(node).isRunning()).as(node.name()).isTrue();
     }
-    // Also changes of nodes that were killed meanwhile.
+    // Includes the daemons that have been killed in the meantime.
     for (PackagedProgram program : started) {
       assertThat(program.logged("ERROR")).isEmpty();
     }
@@ -273,7 +297,9 @@ final class FaultFleet {
     }
   }
 
-  /** Returns what writers left in the directory of a node. */
+  /**
+   * Returns the files that writers have left behind in the directory of a node.
+   */
   Remains remains(SerfNode node) {
     return new Remains(temp.resolve(node.name()));
   }

@@ -60,14 +60,15 @@ final class FileWatch implements AutoCloseable {
     return watch;
   }
 
-  /** From now on a restarted Serf agent may have its original tags again. */
+  /**
+   * Allows old ports from this call on, because a restarted Serf agent has its original tags.
+   */
   void allowOldPorts() {
     oldPortsAllowed = true;
   }
 
   /**
-   * The Serf agent of this node may be down. Other nodes' files may then omit the node, and its own
-   * files may omit all nodes. Also applies to earlier reads.
+   * Declares that the Serf agent of a node may be down. Other nodes' files may then omit the node, and its own files may omit all nodes. Also applies to earlier reads.
    */
   void allowMissing(Path folder, String node) {
     boolean ignored = allowedMissing.add(folder);

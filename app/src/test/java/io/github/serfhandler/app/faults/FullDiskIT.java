@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Fills the disk of a node, a real one in a mount namespace. */
+/**
+ * Fills the disk of a node. The disk is a real file system in a mount namespace.
+ */
 class FullDiskIT {
   private static final String REMEDY = "No space left on device; free some space there (df, df -i)";
 
@@ -119,7 +121,7 @@ class FullDiskIT {
       }
       assertThat(agent.isRunning()).isTrue();
       assertThat(agent.err()).doesNotContain("\tat ");
-      // The state of the agent is written periodically, not only now.
+      // The daemon also writes its state periodically, so a temporary file can exist briefly.
       Waiting.until("no temporary files", () -> assertThat(disk.temporaries()).isEmpty());
       trial.report(
           "%d times full, %d of %d keys newest afterwards without a restart, no file incomplete",
@@ -204,7 +206,7 @@ class FullDiskIT {
         disk.fill();
         write(tree, "db.json", value);
         write(tree, "key" + round + ".json", value);
-        // Reported each time, although the reason is the same: it worked in between.
+        // The same error is logged in every round, because writes succeeded in between.
         filled.await("WARN", "cannot store p/", ", trying again", "No space left on device");
         assertThat(watcher.isRunning()).isTrue();
         disk.free();

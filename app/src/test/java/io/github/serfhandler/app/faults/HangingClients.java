@@ -44,15 +44,13 @@ final class HangingClients implements AutoCloseable {
 
   private record Client(SocketChannel channel, ByteBuffer unsent, boolean neverReads) {}
 
-  /** Starts without clients. */
   HangingClients(InetSocketAddress port, byte[] encrypted) {
     this.port = port;
     this.encrypted = encrypted;
   }
 
   /**
-   * Returns an encrypted request for a content, as a node sends it. A listener in place of a peer
-   * records the request. The port answers it for any sender that repeats it.
+   * Returns an encrypted request for the content of a key, as a node sends it. The request is captured by a listener that stands in for a peer. The peer port responds to any sender that replays it.
    */
   static byte[] sealedRequest(PeerSecret secret, Update held) {
     try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -74,7 +72,7 @@ final class HangingClients implements AutoCloseable {
       List<Update> unused =
           new PeerClient(secret).updates(peer, held.key().product(), List.of(key));
     } catch (PeerException e) {
-      return; // There is no answer.
+      return; // Expected, because the listener does not respond.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -97,7 +95,9 @@ final class HangingClients implements AutoCloseable {
     return all.toByteArray();
   }
 
-  /** Adds clients, one kind after the other. The number of those that never read is limited. */
+  /**
+   * Adds clients, cycling through the kinds. The number of clients that never read is limited.
+   */
   void add(int count) {
     try {
       for (int i = 0; i < count; i++) {
@@ -126,8 +126,7 @@ final class HangingClients implements AutoCloseable {
   }
 
   /**
-   * Returns the number of open connections without an answer. Does not count those that never read,
-   * because they cannot be checked without reading. New connections send their request first.
+   * Returns the number of open connections that have received no response. Excludes the clients that never read, because they cannot be checked without reading. New connections send their request first.
    */
   int open() {
     return (int) clients.stream().filter(HangingClients::isOpen).count();
@@ -153,8 +152,7 @@ final class HangingClients implements AutoCloseable {
   }
 
   /**
-   * Returns how many of those that never read have a waiting reply. Reads it, so call this at the
-   * end.
+   * Returns how many of the clients that never read have a response waiting. This consumes the responses, so call it at the end.
    */
   long unread() {
     return clients.stream().filter(Client::neverReads).filter(HangingClients::isAnswered).count();
@@ -168,7 +166,7 @@ final class HangingClients implements AutoCloseable {
       }
       int unused = client.channel().read(start);
     } catch (IOException e) {
-      return false; // The port closed the connection before it answered.
+      return false; // The port closed the connection before it responded.
     }
     return new String(start.array(), US_ASCII).equals("HTTP/1.1 200 OK");
   }

@@ -86,7 +86,9 @@ final class Host {
             .formatted(serfSettings, nodeName, address));
   }
 
-  /** Writes other settings for the next start of Serf; each of {@code more} ends with a comma. */
+  /**
+   * Writes new settings for the next start of the Serf agent. Each JSON field in {@code more} must end with a comma.
+   */
   void configureSerf(String node, String more) {
     nodeName = node;
     serfSettings = more;
@@ -112,7 +114,9 @@ final class Host {
     writeSerf();
   }
 
-  /** Drops packets from other machines as a firewall does; selected as for {@code ip rule}. */
+  /**
+   * Drops packets from other machines, as a firewall does. {@code packets} is a selector for {@code ip rule}.
+   */
   void drop(String packets) {
     String ignored =
         run(
@@ -162,7 +166,9 @@ final class Host {
     return agent;
   }
 
-  /** Returns a text with the folder of the machine in place of {@code FOLDER}. */
+  /**
+   * Replaces {@code FOLDER} in a text with the folder of the machine.
+   */
   String here(String text) {
     return text.replace("FOLDER", folder.toString());
   }
@@ -176,12 +182,16 @@ final class Host {
     }
   }
 
-  /** Runs shell lines on the machine, which must succeed. */
+  /**
+   * Runs a shell script on the machine and asserts that it succeeds.
+   */
   String run(String script, String... values) {
     return enclosure.run(script, values);
   }
 
-  /** Runs {@code serf-handler ARGS} in a unit for systemd whose main process is this one. */
+  /**
+   * Runs {@code serf-handler ARGS} with the environment of a systemd unit whose main process is that of {@code unit}.
+   */
   PackagedProgram commandOf(Unit unit, String... args) {
     Consumer<ProcessBuilder> here = enclosure.inside();
     PackagedProgram program =
@@ -197,7 +207,9 @@ final class Host {
     return program;
   }
 
-  /** How a command has ended. Immutable. */
+  /**
+   * The exit status and output of a command. Immutable.
+   */
   record Output(int status, String out, String err) {
     void assertDone() {
       assertThat(status).as(toString()).isZero();
@@ -224,18 +236,24 @@ final class Host {
     return unit(args[0], "TERM", Optional.empty(), command.toArray(String[]::new));
   }
 
-  /** Puts a value into the etcd of this machine, as soon as it answers. */
+  /**
+   * Puts a value into this machine's etcd, retrying until etcd responds.
+   */
   void put(String key, String value) {
     enclosure.runUntilDone("ETCDCTL_API=3 exec etcdctl put \"$1\" \"$2\"", key, value);
   }
 
-  /** Waits until its Serf agent sees this number of members with a status. */
+  /**
+   * Waits until the machine's Serf agent sees {@code count} members with this status.
+   */
   void awaitMembers(String status, int count) {
     enclosure.runUntilDone(
         "[ \"$(serf members -status=\"$1\" | wc -l)\" = \"$2\" ]", status, "" + count);
   }
 
-  /** Ends all programs at once with SIGKILL. */
+  /**
+   * Kills all programs at once with SIGKILL.
+   */
   void powerOff() {
     units.forEach(Unit::close);
   }

@@ -67,7 +67,9 @@ final class HostNetwork implements AutoCloseable {
     String ignored = bridges.run("ip link set \"$1\" down", name);
   }
 
-  /** Takes an interface up again. */
+  /**
+   * Brings an interface of the bridges up again.
+   */
   void plug(String name) {
     String ignored = bridges.run("ip link set \"$1\" up", name);
   }

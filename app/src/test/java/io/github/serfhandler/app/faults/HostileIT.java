@@ -41,7 +41,9 @@ class HostileIT {
   /** The probability that Serf rejects this many random tags in a row is below one in a million. */
   private static final int MAX_REJECTED = 50;
 
-  /** In long runs much more is sent. */
+  /**
+   * The limit on heap growth. It also applies to long runs, which send much more.
+   */
   private static final long MAX_HEAP_GROWTH_KIB = 4 * 1024;
 
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
@@ -98,7 +100,7 @@ class HostileIT {
         }
         refused += setTags(other, hostile);
         if (batch == 1) {
-          // The values are in the files, so all classes are loaded.
+          // Once the values are in the files, all classes have been loaded.
           conf.awaitNodes("p", "web", "target");
           before = LiveHeap.kib(agent);
         }
@@ -195,10 +197,10 @@ class HostileIT {
     assertThat(log.codePoints().filter(c -> c != '\n' && Character.isISOControl(c)).count())
         .as("control characters in the log")
         .isZero();
-    // At most one line each, of limited length.
+    // Each message may cause at most one log line, of limited length.
     assertThat(log.lines().count()).isLessThan(2L * sent + 1000);
     assertThat(log.lines().mapToInt(String::length).max().orElse(0)).isLessThan(2000);
-    // The agent may be replacing a file, which takes a temporary one.
+    // The daemon may be replacing a file, so a temporary file can exist briefly.
     Waiting.until(
         "no unexpected files",
         () -> {
@@ -236,11 +238,11 @@ class HostileIT {
         for (int i = 0; i < FALSE_RECORDS; i++) {
           bad += fake.push(falseRecord(hostile, trial.random()));
         }
-        // The first one uses the connection of the previous valid record.
+        // The first invalid record is sent on the connection of the previous valid record.
         assertThat(bad).as("false records up to round %d", round).isGreaterThan(had);
         Update valid = ConfigFleet.update("valid" + round, round, "valid");
         long ltime = 1_000L * round;
-        // Repeated until it arrives: a false record may have closed the connection.
+        // Resend until the event arrives, because an invalid record may have closed the connection.
         Waiting.until(
             valid.key().name(),
             () -> {

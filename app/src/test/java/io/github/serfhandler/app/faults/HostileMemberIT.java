@@ -203,7 +203,9 @@ class HostileMemberIT {
     trial.report("the member itself was asked, the other machine was not");
   }
 
-  /** Sends a digest that announces keys which the others do not have. */
+  /**
+   * Returns a digest that announces keys which the other nodes do not have.
+   */
   private static String digest(int round) {
     return "{\"f\":1,\"p\":\"p\",\"n\":\"attacker\",\"i\":[[\"\",\"AAAAAAAAAAA\",%d]]}"
         .formatted(5000 + round);

@@ -45,7 +45,7 @@ class KilledIT {
       for (int i = 0; i < kills; i++) {
         SerfNode victim = nodes.get(random.nextInt(2));
         if (i % 2 == 0) {
-          // Otherwise most of them would be killed during their start.
+          // Otherwise most daemons would be killed during startup.
           fleet.awaitListening(victim);
         }
         for (int j = random.nextInt(12); j >= 0; j--) {
@@ -77,8 +77,7 @@ class KilledIT {
   }
 
   /**
-   * Simulates one hour for the remaining temporary files and some new ones, and returns their
-   * number.
+   * Adds temporary files to those that the killed daemons left, ages all of them by more than an hour, and returns a summary with their number.
    */
   private static String sweep(
       FaultFleet fleet, List<SerfNode> victims, Random random, FileWatch watch) {
@@ -133,7 +132,7 @@ class KilledIT {
         Moment.within(Duration.ofMillis(100), random);
         fleet.restart(nodes.get(random.nextInt(2)));
       }
-      // Versions that no program can have received before the last kill.
+      // Publish versions that no daemon can have received before the last kill.
       nodes.forEach(fleet::movePort);
       ConfigFleet.publish(witness, fleet.next(random));
       fleet.assertConverged();

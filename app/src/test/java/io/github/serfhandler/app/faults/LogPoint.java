@@ -7,9 +7,7 @@ import io.github.serfhandler.app.Waiting;
 import java.util.stream.Stream;
 
 /**
- * A position in the log of a program. Later messages are searched from there, so that those of an
- * earlier fault do not count. Immutable.
- *
+ * A position in the log of a program. Searches start there, so that they do not match messages from an earlier fault. Immutable.
  * @param program the program
  * @param begin the length of the log at this point
  */

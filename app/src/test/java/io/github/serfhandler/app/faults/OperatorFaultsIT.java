@@ -28,9 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Causes one fault after the other on five machines, while clients send requests. Command, page and
- * metrics of each machine must name it and nothing else, until it is mended. Each case leaves the
- * fleet as it was, and runs alone as well: {@code ./faults OperatorFaultsIT#namesAFullDisk}.
+ * Injects one fault at a time on five machines while clients send requests. On each machine, the command line, the dashboard and the metrics must report that fault and nothing else until it is repaired. Each test leaves the cluster as it was and can also run alone: {@code ./faults OperatorFaultsIT#namesAFullDisk}.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class OperatorFaultsIT {
@@ -82,7 +80,9 @@ class OperatorFaultsIT {
     }
   }
 
-  /** All that an operator must read on each machine. */
+  /**
+   * The problems that an operator must see on each machine.
+   */
   private static final class Reading {
     private final List<Named> everywhere;
     private final Map<Host, List<Named>> others = new HashMap<>();
@@ -93,33 +93,41 @@ class OperatorFaultsIT {
       this.everywhere = List.of(everywhere);
     }
 
-    /** A machine that is cut off sees it from its side. */
+    /**
+     * Expects different problems on one machine, such as one on the other side of a network partition.
+     */
     Reading on(Host host, Named... there) {
       others.put(host, List.of(there));
       return this;
     }
 
-    /** serf-handler does not run there. */
+    /**
+     * Skips the dashboard and metrics of a machine on which serf-handler is not running.
+     */
     Reading withoutPage(Host host) {
       withoutPage.add(host);
       return this;
     }
 
-    /** Adds what other commands must say. */
+    /**
+     * Adds an assertion about the output of other commands.
+     */
     Reading and(Runnable assertion) {
       more = assertion;
       return this;
     }
 
-    /** Waits until all views agree; returns after how many seconds pages and metrics did. */
+    /**
+     * Waits until all views show the expected problems. Returns the number of seconds that the dashboards and metrics took.
+     */
     long await() {
       long begin = System.nanoTime();
       List<Host> pages = fleet.hosts().stream().filter(one -> !withoutPage.contains(one)).toList();
       Waiting.until(
           "pages and metrics",
           () -> {
-            Moment.after(Duration.ofMillis(500)); // Each look starts ten programs.
-            // All are read first: a page that somebody looks at is updated sooner.
+            // Each poll starts ten programs. Read all dashboards before checking any, because a dashboard that is being read is updated sooner.
+            Moment.after(Duration.ofMillis(500));
             Map<Host, List<Problem>> shown = new HashMap<>();
             pages.forEach(host -> Views.page(host).ifPresent(all -> shown.put(host, all)));
             for (Host host : pages) {
@@ -152,7 +160,9 @@ class OperatorFaultsIT {
     }
   }
 
-  /** Causes a fault during requests, waits until it is named, mends it, and waits for the end. */
+  /**
+   * Injects a fault while clients send requests, waits until it is reported, repairs it, and waits until the report clears.
+   */
   private static void cause(Trial trial, Runnable fault, Reading reading, Runnable repair) {
     try (Requests clients = fleet.requests()) {
       fault.run();
@@ -173,7 +183,9 @@ class OperatorFaultsIT {
     }
   }
 
-  /** Returns what all machines show now, for messages. */
+  /**
+   * Returns what all machines currently show, for failure messages.
+   */
   private static String views() {
     List<String> lines = new ArrayList<>();
     for (Host host : fleet.hosts()) {
@@ -326,7 +338,7 @@ class OperatorFaultsIT {
                   Output back = web2.command(undrain);
                   assertThat(back.status()).as(back.toString()).isEqualTo(1);
                   assertThat(back.err()).contains("lb1 does not reach shop/web", "firewall");
-                  // The word of another node stops no application.
+                  // A report from another node must not stop an application.
                   PackagedProgram inUnit =
                       web2.commandOf(operated.server(operated.web(2)), undrain);
                   assertThat(inUnit.status()).as(inUnit.err()).isZero();
@@ -461,7 +473,9 @@ class OperatorFaultsIT {
     remove(clone);
   }
 
-  /** Takes a machine away for good, as the documentation says. */
+  /**
+   * Removes a machine permanently, following the documented procedure.
+   */
   private static void remove(Host host) {
     host.agent().stop();
     shell(host, "serf leave");
@@ -583,7 +597,9 @@ class OperatorFaultsIT {
         () -> fleet.webs().forEach(web -> web.host().command("undrain", "shop/web").assertDone()));
   }
 
-  /** Does something during requests; none may fail, and no view may show a problem. */
+  /**
+   * Runs an operation while clients send requests. No request may fail, and no view may show a problem.
+   */
   private static void withoutAlarm(Trial trial, Consumer<Alarms> work) {
     try (Requests clients = fleet.requests();
         Alarms alarms = new Alarms(fleet.hosts(), List.of(admin1))) {
@@ -630,7 +646,8 @@ class OperatorFaultsIT {
           alarms.ask(admin1);
           Waiting.until("why", () -> assertThat(why()).contains("4 of 4 in use"));
           alarms.during("the removal");
-          shell(lb1, "serf force-leave web4"); // Only a node at its address shows that it is gone.
+          // Other nodes can only tell that the former name is gone while a node responds at its address.
+          shell(lb1, "serf force-leave web4");
           for (Host other : fleet.hosts()) {
             Waiting.until(
                 "no former name",
@@ -673,7 +690,9 @@ class OperatorFaultsIT {
         });
   }
 
-  /** Publishes a place where HAProxy does not reach the web servers. */
+  /**
+   * Publishes an endpoint at which HAProxy cannot reach the web servers, and expects a rollback.
+   */
   private static void takesBack(Trial trial, Place bad, String cause) {
     try (Requests clients = fleet.requests()) {
       clients.awaitOnly(fleet.answers());
@@ -725,7 +744,9 @@ class OperatorFaultsIT {
     moves(trial, new Place("172.17.0.2:8080", "172.17.0.2", 8080));
   }
 
-  /** The application registers its new place, where its own check passes. */
+  /**
+   * Expects a rollback when the application registers an unreachable endpoint at which its local check passes.
+   */
   private static void moves(Trial trial, Place bad) {
     operated.letRegister();
     try {

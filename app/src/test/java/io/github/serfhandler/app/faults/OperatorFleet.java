@@ -15,15 +15,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A {@link RoutineFleet} with what can go wrong in production. admin1 follows a git checkout. The
- * web servers get their address from the key {@code shop/web}, and restart when it changes. web2
- * has a small disk, and a schema for {@code shop/limits}. Confined to the test's thread.
+ * A {@link RoutineFleet} with additional components that can fail in production. admin1 syncs from a git checkout. The web servers get their address from the key {@code shop/web}, and restart when it changes. web2 has a small disk and a schema for {@code shop/limits}. Confined to the test's thread.
  */
 final class OperatorFleet implements AutoCloseable {
-  /** Where the web servers listen, and what they register. */
+  /**
+   * The correct endpoint, which the web servers listen on and register.
+   */
   static final Place GOOD = new Place("8080", "", 8080);
 
-  /** A template without a mistake. */
+  /**
+   * A valid template.
+   */
   static final String TEMPLATE = "{% for n in nodes() %}{{ n.name }} {% endfor %}\n";
 
   private static final String WEB =
@@ -46,7 +48,9 @@ final class OperatorFleet implements AutoCloseable {
       listen={{ web.listen | shell }} address={{ web.address | shell }} port={{ web.port }}
       """;
 
-  /** What {@code systemctl restart web} does with the unit of the documentation. */
+  /**
+   * A script equivalent to {@code systemctl restart web} with the documented unit.
+   */
   private static final String RESTART =
       """
       cd FOLDER
@@ -63,7 +67,9 @@ final class OperatorFleet implements AutoCloseable {
       COMMAND undrain shop/web --wait --timeout=30s --config=serf-handler.yml
       """;
 
-  /** Ends the web server, which starts again by itself. */
+  /**
+   * A script that stops the web server, which is then restarted automatically.
+   */
   private static final String CRASH =
       """
       pid=$(cat FOLDER/nginx.pid)
@@ -71,7 +77,9 @@ final class OperatorFleet implements AutoCloseable {
       while kill -0 "$pid" 2>/dev/null || [ ! -s FOLDER/nginx.pid ]; do sleep 0.1; done
       """;
 
-  /** As {@code examples/directory/config-pull.service}. */
+  /**
+   * The script of {@code examples/directory/config-pull.service}.
+   */
   private static final String PULL =
       """
       cd "$1/config"
@@ -84,14 +92,15 @@ final class OperatorFleet implements AutoCloseable {
   private final RoutineFleet fleet;
   private final Map<WebHost, Unit> servers = new HashMap<>();
 
-  /** Makes each value a new one: only that ends the note about one that was taken back. */
+  /**
+   * A counter that makes each published value unique. Only a new value clears the note about a value that was rolled back.
+   */
   private int published;
 
   /**
    * The value of {@code shop/web}. Immutable.
-   *
-   * @param listen as nginx has it
-   * @param address what an application registers; empty for that of its node
+   * @param listen the argument of nginx's {@code listen} directive
+   * @param address the address that an application registers; empty for that of its node
    */
   record Place(String listen, String address, int port) {}
 
@@ -113,7 +122,7 @@ final class OperatorFleet implements AutoCloseable {
   }
 
   private void prepare() {
-    // As the documentation advises: HAProxy uses a server at a new place before its first check.
+    // The documentation recommends {@code option redispatch}, because HAProxy uses a server at a new endpoint before its first check.
     Host balancer = fleet.balancer();
     balancer.write(
         "haproxy.cfg",
@@ -123,7 +132,7 @@ final class OperatorFleet implements AutoCloseable {
     fleet.haproxy().stop();
     fleet.startHaproxy();
     Host admin = fleet.store();
-    admin.put("/shop/flags", "{}"); // An empty store is a problem.
+    admin.put("/shop/flags", "{}"); // An empty configuration source would be reported as a problem.
     String ignored =
         admin.run(
             """
@@ -177,7 +186,9 @@ final class OperatorFleet implements AutoCloseable {
     host.agent().start();
   }
 
-  /** Writes the settings of a web server, with more lines. */
+  /**
+   * Writes the settings of a web server and appends {@code more}.
+   */
   void configure(WebHost web, String more) {
     web.configure(WebHost.PORT, settings(web) + more);
   }
@@ -186,12 +197,16 @@ final class OperatorFleet implements AutoCloseable {
     return web.host().here(WEB + (web == web(2) ? SCHEMA : ""));
   }
 
-  /** Writes the settings of admin1, with more lines. */
+  /**
+   * Writes the settings of admin1 and appends {@code more}.
+   */
   void configureAdmin(String more) {
     fleet.configureStore(fleet.store().here("watch.dir: FOLDER/config\n") + more);
   }
 
-  /** Lets the applications register themselves whenever they start, in place of the settings. */
+  /**
+   * Removes the services from the settings and makes the applications register themselves at each start.
+   */
   void letRegister() {
     for (WebHost web : fleet.webs()) {
       web.configureWithoutServices(settings(web));
@@ -234,7 +249,9 @@ final class OperatorFleet implements AutoCloseable {
     return servers.get(web);
   }
 
-  /** Lets a web server start again without a drain, and listen like this. */
+  /**
+   * Restarts a web server with this {@code listen} directive, without draining it.
+   */
   void listen(WebHost web, String listen) {
     web.host().write("listen.conf", "listen " + listen + ";\n");
     String ignored = web.host().run("exec sh -e \"$1/crash\"", web.host().folder().toString());
@@ -245,7 +262,9 @@ final class OperatorFleet implements AutoCloseable {
     String ignored = web.host().run("exec sh -e \"$1/restart\"", web.host().folder().toString());
   }
 
-  /** Returns where a web server was to listen after each restart. */
+  /**
+   * Returns the {@code listen} value of each restart of a web server.
+   */
   List<String> restarts(WebHost web) {
     return web.host().run("cat \"$1/restarts\"", web.host().folder().toString()).lines().toList();
   }
@@ -278,7 +297,9 @@ final class OperatorFleet implements AutoCloseable {
             admin.folder().toString());
   }
 
-  /** Pulls on admin1, as its timer does. */
+  /**
+   * Updates the git checkout on admin1, as its systemd timer would.
+   */
   void pull() {
     String ignored = fleet.store().run(PULL, fleet.store().folder().toString());
   }

@@ -19,7 +19,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Disconnects the network between two halves of a fleet. */
+/**
+ * Tests a network partition between two halves of a cluster.
+ */
 class PartitionedIT {
   private static final String[] OPTIONS = {"--config-sync-max=5s", "--poll-members-max=1s"};
 
@@ -143,7 +145,8 @@ class PartitionedIT {
                     .hasSizeGreaterThanOrEqualTo(having));
         network.cut();
         boolean isPublished = command.status() == 0;
-        clock.jump("+" + 5 * round + "m"); // Longer than nodes wait for the publisher.
+        // The jump exceeds the time for which nodes wait for the publisher.
+        clock.jump("+" + 5 * round + "m");
         if (!isPublished) {
           awaitKey(network.side("right"), "db", before);
         }

@@ -55,7 +55,8 @@ class PeerFaultsIT {
                   .containsPattern(node.name() + " .*config_peer="));
     }
     publish(fleet, asked, "unread", 0);
-    for (SerfNode node : nodes) { // The first answer of the port takes longer than others.
+    // The first response from the peer port takes longer than later ones.
+    for (SerfNode node : nodes) {
       Waiting.until(node.name(), () -> assertThat(fleet.files(node)).containsKey("unread"));
     }
     byte[] encrypted =
@@ -69,8 +70,7 @@ class PeerFaultsIT {
     for (int i = 0; i < rounds; i++) {
       try (HangingClients clients =
           new HangingClients(new InetSocketAddress(asked.host(), PORT), encrypted)) {
-        // Fewer at once than the system's backlog: a client that does not fit into it would believe
-        // that it is connected, although the port does not know it.
+        // Add fewer clients at once than the listen backlog holds. An excess client would consider itself connected, although the server does not know about it.
         while (clients.count() < hanging) {
           clients.add(2 * MAX);
           Waiting.until("as many as are kept", () -> assertKept(clients));

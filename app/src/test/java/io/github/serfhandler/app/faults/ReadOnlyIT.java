@@ -20,7 +20,9 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Makes the configuration directory read-only under a running agent, and writable again. */
+/**
+ * Makes the configuration directory read-only while the daemon is running, and then writable again.
+ */
 class ReadOnlyIT {
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
 
@@ -40,7 +42,7 @@ class ReadOnlyIT {
           inside.inside(),
           "Read-only file system",
           () -> {
-            // A separate mount above: the agent's open lock file keeps the lower one writable.
+            // Use a separate bind mount, because the daemon's open lock file keeps the underlying mount writable.
             String ignored = inside.run("mount --bind \"$1\" \"$1\"", folder);
             inside.runUntilDone("mount -o remount,bind,ro \"$1\"", folder);
           },
@@ -52,7 +54,7 @@ class ReadOnlyIT {
   void recoversFromMissingPermissions(Trial trial) throws IOException {
     try (Enclosure inside = Enclosure.ofMounts()) {
       Path conf = Files.createDirectories(temp.resolve("conf"));
-      // A root user that is bound by permissions. Another user may be unable to read the program.
+      // Run as root without the capabilities that override permissions. Another user may be unable to read the program.
       List<String> obeying = List.of("setpriv", "--bounding-set=-dac_override,-dac_read_search");
       run(
           trial,
@@ -65,7 +67,9 @@ class ReadOnlyIT {
     }
   }
 
-  /** Also for the files, because writable files are updated in place. */
+  /**
+   * Changes the mode of the directories and also of the files, because writable files are updated in place.
+   */
   private static void chmod(Enclosure inside, String mode, Path folder) {
     String ignored =
         inside.run(

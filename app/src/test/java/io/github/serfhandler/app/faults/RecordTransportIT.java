@@ -23,8 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Disturbs the direct messages while Serf itself keeps working. The first node has more services
- * than its tags can hold, so the other nodes need its record.
+ * Disrupts the direct messages while Serf itself keeps working. The first node has more services than its tags can hold, so the other nodes need its service record.
  */
 class RecordTransportIT {
   private static final String OLD_KEY = "HvY8ubRZMgafUOWvrOadwOckVa1wN3QWAo46FVKbVN8=";
@@ -162,7 +161,7 @@ class RecordTransportIT {
         """;
     start(OLD_KEY, smallMtu);
     Node reader = start(OLD_KEY, smallMtu);
-    // First the whole record, and then the change alone, fits a packet but not the path.
+    // First the whole service record, and later the change alone, fits into one packet but exceeds the path MTU.
     for (int bytes : List.of(450, 900, 10, 2000)) {
       register(trial.random(), bytes);
     }

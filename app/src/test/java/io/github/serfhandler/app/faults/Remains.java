@@ -22,7 +22,9 @@ record Remains(Path folder) {
     return found(name -> name.endsWith(".tmp") || name.startsWith(".serf-handler-new-"));
   }
 
-  /** Broken records and files that were treated as edited. A crash must not cause either. */
+  /**
+   * Returns the corrupt history files and the files that were treated as edited. A crash must not cause either.
+   */
   List<Path> damage() {
     return found(name -> name.endsWith(".broken") || name.endsWith(".edited"));
   }

@@ -31,9 +31,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients that send one request after the other through HAProxy until they are closed. Half of them
- * use a new connection for each request, the others keep theirs open as long as HAProxy allows.
- * Nothing is sent twice. Thread-safe.
+ * Clients that send requests sequentially through HAProxy until they are closed. Half of them use a new connection for each request, and the others keep theirs open as long as HAProxy allows. No request is retried. Thread-safe.
  */
 final class Requests implements AutoCloseable {
   private static final int CLIENTS = 4;
@@ -57,10 +55,9 @@ final class Requests implements AutoCloseable {
   private volatile boolean closing;
 
   /**
-   * A request without a good answer.
-   *
-   * @param sent the time since the first request
-   * @param lasted until the client knew
+   * A request that did not get a successful response.
+   * @param sent when it was sent, relative to the first request
+   * @param lasted how long the client took to detect the failure
    * @param reason the status, or what happened to the connection
    */
   record Failure(Duration sent, Duration lasted, String reason) {
@@ -138,7 +135,9 @@ final class Requests implements AutoCloseable {
     return slowest.get();
   }
 
-  /** Returns the numbers of good answers by what they said. */
+  /**
+   * Returns the number of successful responses for each response body.
+   */
   Map<String, Long> answers() {
     Map<String, Long> numbers = new TreeMap<>();
     answers.forEach((server, number) -> numbers.put(server, number.get()));
@@ -157,7 +156,9 @@ final class Requests implements AutoCloseable {
     return reasons;
   }
 
-  /** Waits until each of these answers came again, and no other one any more. */
+  /**
+   * Waits until new responses come from all of these servers and from no other.
+   */
   void awaitOnly(String... servers) {
     Waiting.until(
         "answers of " + String.join(", ", servers) + " alone",
@@ -178,7 +179,9 @@ final class Requests implements AutoCloseable {
         .isEmpty();
   }
 
-  /** Ends the clients after their last answers. */
+  /**
+   * Stops the clients once their current requests have completed.
+   */
   void finish() {
     closing = true;
     try {
@@ -210,7 +213,9 @@ final class Requests implements AutoCloseable {
       input = new BufferedInputStream(Channels.newInputStream(channel));
     }
 
-    /** Sends a request, and returns the body of the answer, which must have status 200. */
+    /**
+     * Sends a request and returns the body of the response, which must have status 200.
+     */
     String get() throws IOException {
       ScheduledFuture<?> timeout =
           timeouts.schedule(

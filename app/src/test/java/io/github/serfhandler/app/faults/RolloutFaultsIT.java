@@ -27,22 +27,25 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Causes faults while a version goes from node to node. Afterwards all nodes have the same version,
- * and nobody tries another.
- *
- * <p>Nobody waits for the minutes after which a node goes back by itself: the clocks of the nodes
- * jump. One node has a small disk.
+ * Injects faults during a rolling update. Afterwards all nodes must have the same version, and none may have a staged version.
+ * <p>The clocks of the nodes jump forward, so that the tests need not wait the minutes after which a node rolls back automatically. One node has a small disk.
  */
 class RolloutFaultsIT {
   private static final int NODES = 3;
 
-  /** The node that has the first turn of p/db, see {@code Window.position}. */
+  /**
+   * The node in the first batch of p/db, see {@code Window.position}.
+   */
   private static final String FIRST = "g";
 
-  /** Of one service, so that each node has a turn of its own. */
+  /**
+   * All nodes provide the same service, so that each node is in its own batch.
+   */
   private static final Map<String, String> TAGS = Map.of("products", "p", "svc", "p/web:80");
 
-  /** Two minutes of silence, and two for each turn. */
+  /**
+   * Exceeds the time after which a node rolls back automatically: two minutes without messages, plus two for each batch.
+   */
   private static final int SILENCE_MINUTES = 7;
 
   @RegisterExtension static final SerfCluster SERF = SerfCluster.create();
@@ -52,13 +55,17 @@ class RolloutFaultsIT {
   private static final Map<String, PackagedProgram> AGENTS = new TreeMap<>();
   private static final Map<String, ShiftedClock> CLOCKS = new TreeMap<>();
 
-  /** How far the clocks are ahead. */
+  /**
+   * The minutes by which each node's clock is ahead.
+   */
   private static final Map<String, Integer> MINUTES = new TreeMap<>();
 
   private static List<SerfNode> nodes = List.of();
   private static SmallDisk disk;
 
-  /** The content of the last publication. */
+  /**
+   * The number in the most recently published content.
+   */
   private static int last;
 
   @BeforeAll
@@ -132,7 +139,7 @@ class RolloutFaultsIT {
     try {
       return Files.exists(program) ? Files.readString(program).strip() : "";
     } catch (IOException e) {
-      return ""; // It is being replaced.
+      return ""; // The file is being replaced.
     }
   }
 
@@ -140,7 +147,9 @@ class RolloutFaultsIT {
     return "n=" + number;
   }
 
-  /** Waits until so many nodes use the last content, and returns the one that got it last. */
+  /**
+   * Waits until {@code turn} nodes use the latest content, and returns the node that received it last.
+   */
   private static SerfNode awaitTurn(int turn) {
     Set<SerfNode> using = new LinkedHashSet<>();
     Waiting.until(
@@ -152,7 +161,9 @@ class RolloutFaultsIT {
     return List.copyOf(using).get(turn - 1);
   }
 
-  /** Lets these nodes wait until they go back by themselves. */
+  /**
+   * Advances the clocks of these nodes until they roll back automatically.
+   */
   private static void passSilence(List<SerfNode> some) {
     for (SerfNode node : some) {
       int minutes = MINUTES.merge(node.name(), SILENCE_MINUTES, Integer::sum);
@@ -166,10 +177,9 @@ class RolloutFaultsIT {
   }
 
   /**
-   * Waits until the command has ended and all nodes have the same version.
-   *
-   * @param before the content before
-   * @return whether it is the new one
+   * Waits until the command has exited and all nodes have the same version.
+   * @param before the number in the previous content
+   * @return whether the nodes have the new version
    */
   private static boolean assertEqual(PackagedProgram command, int before) {
     boolean isPublished = command.status() == 0;
@@ -197,7 +207,9 @@ class RolloutFaultsIT {
     void in(SerfNode node, PackagedProgram command) throws IOException;
   }
 
-  /** Causes a fault on the node that got the version last, in each turn. */
+  /**
+   * Injects a fault on the node that received the version last. A full run does so for each batch, a short run for a random one.
+   */
   private static void assertEqualAfter(Trial trial, Cause fault) throws IOException {
     List<Integer> turns =
         trial.isFull() ? List.of(1, 2, 3) : List.of(1 + trial.random().nextInt(NODES));
@@ -285,7 +297,8 @@ class RolloutFaultsIT {
     int rounds = trial.rounds(1, 3);
     for (int i = 0; i < rounds; i++) {
       int before = last;
-      PackagedProgram command = publish("--rolling", "--soak=1h"); // It ends before.
+      // The command is stopped before the soak time ends.
+      PackagedProgram command = publish("--rolling", "--soak=1h");
       Waiting.until("its turn", () -> assertThat(used(full)).isEqualTo(content(last)));
       LogPoint filled = LogPoint.of(AGENTS.get(full.name()));
       disk.fill();

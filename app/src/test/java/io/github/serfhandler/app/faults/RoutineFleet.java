@@ -24,10 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small fleet in normal operation: a load balancer with HAProxy, a machine with etcd, and three
- * web servers. Each has a Serf agent and serf-handler. The services are in the settings of the web
- * servers, with a health check, and serf-handler on the load balancer writes HAProxy's servers.
- * Confined to the test's thread.
+ * A small cluster in normal operation: a load balancer with HAProxy, a machine with etcd, and three web servers. Each has a Serf agent and serf-handler. The settings of the web servers define the services and a health check, and serf-handler on the load balancer writes HAProxy's server list. Confined to the test's thread.
  */
 final class RoutineFleet implements AutoCloseable {
   private static final Path TARGET = Path.of("target").toAbsolutePath();
@@ -134,7 +131,9 @@ final class RoutineFleet implements AutoCloseable {
         endpoints: ["http://127.0.0.1:2379"]
       """;
 
-  /** Writes the settings of the machine with etcd, with more lines. */
+  /**
+   * Writes the settings of the machine with etcd and appends {@code more}.
+   */
   void configureStore(String more) {
     store.write("serf-handler.yml", store.here(STORE) + more);
   }
@@ -166,7 +165,9 @@ final class RoutineFleet implements AutoCloseable {
     return temp.resolve("installed").resolve("serf-handler.jar");
   }
 
-  /** Installs the program where none is. */
+  /**
+   * Installs the program, which must not be installed already.
+   */
   void install() {
     try (Stream<Path> libraries = Files.list(TARGET.resolve("lib"))) {
       Path lib = Files.createDirectories(temp.resolve("installed").resolve("lib"));
@@ -191,11 +192,13 @@ final class RoutineFleet implements AutoCloseable {
     }
   }
 
-  /** Links a file: Java uses its archive of classes only with the very jars it was made from. */
+  /**
+   * Hard-links a file if possible, because Java uses a class data archive only with the exact jars that it was created from.
+   */
   private static void put(Path file, Path installed) throws IOException {
     try {
       Path ignored = Files.createLink(installed, file);
-    } catch (FileSystemException e) { // Another file system.
+    } catch (FileSystemException e) { // The target is on another file system.
       Path ignored = Files.copy(file, installed);
     }
   }
@@ -225,10 +228,9 @@ final class RoutineFleet implements AutoCloseable {
   }
 
   /**
-   * Reboots a machine as the documentation says.
-   *
+   * Reboots a machine, following the documented procedure.
    * @param server its web server
-   * @param meanwhile runs when the others have noticed that it is away
+   * @param meanwhile runs once the other nodes have noticed that the machine is down
    */
   void reboot(WebHost web, Unit server, Runnable meanwhile) {
     Host host = web.host();
@@ -247,7 +249,9 @@ final class RoutineFleet implements AutoCloseable {
     return Requests.start(balancer.folder().resolve("www.sock"));
   }
 
-  /** Returns what the web servers answer. */
+  /**
+   * Returns the response bodies of the web servers.
+   */
   String[] answers() {
     return webs.stream().map(WebHost::answer).toArray(String[]::new);
   }
@@ -276,7 +280,9 @@ final class RoutineFleet implements AutoCloseable {
     return etcd;
   }
 
-  /** Does the same on several machines at once. */
+  /**
+   * Runs an action on all elements concurrently, and waits for it to finish.
+   */
   static <T> void together(List<T> all, Consumer<T> action) {
     CompletableFuture<?>[] running =
         all.stream()
@@ -286,8 +292,7 @@ final class RoutineFleet implements AutoCloseable {
   }
 
   /**
-   * Waits until all machines see each other, and a later change of the tags of each web server is
-   * in the file of HAProxy. Whatever serf-handler did because of earlier events is done then.
+   * Waits until all machines see each other, and a new tag change on each web server has reached HAProxy's file. By then, serf-handler has finished processing all earlier events.
    */
   void awaitChange() {
     changes++;
@@ -319,12 +324,16 @@ final class RoutineFleet implements AutoCloseable {
                     expected.stream().map(web -> web.host().name()).toList()));
   }
 
-  /** Waits until serf-handler on the load balancer uses exactly these servers. */
+  /**
+   * Waits until serf-handler on the load balancer has exactly these servers in rotation.
+   */
   void awaitInUse(List<WebHost> expected) {
     awaitInUse(WebHost.PORT, expected);
   }
 
-  /** Waits until serf-handler on the load balancer uses exactly these servers, with this port. */
+  /**
+   * Waits until serf-handler on the load balancer has exactly these servers in rotation, with this port.
+   */
   void awaitInUse(int port, List<WebHost> expected) {
     List<String> places = expected.stream().map(web -> web.host().address() + ":" + port).toList();
     Waiting.until(
@@ -333,8 +342,7 @@ final class RoutineFleet implements AutoCloseable {
   }
 
   /**
-   * Returns the addresses of the servers that serf-handler lets HAProxy use. The checks of HAProxy
-   * itself may have found some of them down.
+   * Returns the addresses of the servers that serf-handler has put in rotation. HAProxy's own checks may have marked some of them as down.
    */
   private List<String> inUse() throws IOException {
     UnixDomainSocketAddress socket =
@@ -355,7 +363,9 @@ final class RoutineFleet implements AutoCloseable {
     }
   }
 
-  /** Takes the network of a machine away: connections to it get no answer. */
+  /**
+   * Disconnects a machine from the network, so that connection attempts get no response.
+   */
   void unplug(Host host) {
     network.unplug("to" + (hosts.indexOf(host) + 1));
   }
@@ -364,12 +374,16 @@ final class RoutineFleet implements AutoCloseable {
     network.plug("to" + (hosts.indexOf(host) + 1));
   }
 
-  /** Returns how often each program ended by itself. */
+  /**
+   * Returns the total number of Serf agent crashes, as text for a report.
+   */
   String crashes() {
     return hosts.stream().mapToInt(host -> host.serf().crashes()).sum() + " crashes of Serf";
   }
 
-  /** Returns the ends of all logs, for messages. */
+  /**
+   * Returns the last lines of all logs, for failure messages.
+   */
   String logs() {
     StringBuilder logs = new StringBuilder();
     for (Host host : hosts) {

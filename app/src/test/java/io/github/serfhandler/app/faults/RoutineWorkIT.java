@@ -24,12 +24,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Does what operators do every day, while clients send requests through HAProxy all the time. None
- * of them may fail. Each case leaves the fleet as it was.
+ * Performs routine operations while clients continuously send requests through HAProxy. No request may fail. Each test leaves the cluster as it was.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RoutineWorkIT {
-  /** After the minute that the page allows, a busy machine would stop a server that is in use. */
+  /**
+   * With the documented timeout of one minute, a busy machine would stop a server that is still in rotation.
+   */
   private static final String PATIENT = "--timeout=5m";
 
   @RegisterExtension static final Programs PROGRAMS = new Programs();
@@ -50,7 +51,9 @@ class RoutineWorkIT {
     }
   }
 
-  /** Repeats an action during requests, and checks after each that the fleet follows again. */
+  /**
+   * Repeats an action while clients send requests, and checks after each round that changes propagate again.
+   */
   private static void repeat(Trial trial, int rounds, String what, Runnable action) {
     long requests = 0;
     long slowest = 0;
@@ -208,17 +211,20 @@ class RoutineWorkIT {
   @Fault("a version is deployed that does not start")
   @Order(9)
   void stopsTheDeploymentOfAVersionThatDoesNotStart(Trial trial) {
-    deployBroken(trial, "nonsense", PATIENT); // Nothing waits for a server that has ended.
+    // The long timeout costs no time, because nothing waits for a server that has exited.
+    deployBroken(trial, "nonsense", PATIENT);
   }
 
   @Fault("a version is deployed that fails its health check")
   @Order(10)
   @FullRunOnly
   void stopsTheDeploymentOfAVersionThatFailsItsCheck(Trial trial) {
-    deployBroken(trial, "500", "--timeout=60s"); // As on the page.
+    deployBroken(trial, "500", "--timeout=60s"); // This is the documented timeout.
   }
 
-  /** The loop ends at the first node; then the old version is installed again. */
+  /**
+   * Deploys a broken version. The deployment stops at the first node, where the old version is then reinstalled.
+   */
   private static void deployBroken(Trial trial, String health, String timeout) {
     repeat(
         trial,
@@ -356,7 +362,7 @@ class RoutineWorkIT {
           for (String address : List.of("10.99.0.99", before)) {
             web.stop(PATIENT);
             web.host().agent().stop();
-            // As the documentation says for a reboot.
+            // The documentation recommends this for a reboot.
             String ignored = web.host().run("exec serf leave");
             web.host().serf().stop();
             web.host().moveTo(address);
@@ -421,7 +427,9 @@ class RoutineWorkIT {
         });
   }
 
-  /** {@code -Dfaults.minutes=60} sets its length. Each kind of work is done at least once. */
+  /**
+   * {@code -Dfaults.minutes=60} sets the duration of this test. Each kind of operation runs at least once.
+   */
   @Fault("deployments and restarts go on for minutes")
   @Order(19)
   @Timeout(value = 1, unit = TimeUnit.DAYS)
@@ -430,7 +438,8 @@ class RoutineWorkIT {
     Duration length = Duration.ofMinutes(Long.getLong("faults.minutes", 3));
     Random random = trial.random();
     List<Host> hosts = fleet.hosts();
-    fleet.store().put("/shop/flags", "{}"); // An empty store is a problem.
+    // An empty configuration source would be reported as a problem.
+    fleet.store().put("/shop/flags", "{}");
     for (Host host : hosts) {
       Waiting.until("the end of earlier faults", () -> assertThat(Views.status(host)).isEmpty());
       Waiting.until("the same on the page", () -> assertThat(Views.page(host)).contains(List.of()));
@@ -464,7 +473,9 @@ class RoutineWorkIT {
     }
   }
 
-  /** Returns each kind of work by its name, on machines that chance selects. */
+  /**
+   * Returns each kind of operation by name, on randomly chosen machines.
+   */
   private static Map<String, Runnable> routineWork(Random random) {
     Host host = fleet.hosts().get(random.nextInt(fleet.hosts().size()));
     WebHost web = fleet.webs().get(random.nextInt(fleet.webs().size()));

@@ -66,7 +66,7 @@ class ScriptFaultsIT {
     Waiting.until(
         "the program to receive events",
         () -> {
-          // Not right after the previous kill, because Serf needs time to end.
+          // Checked here rather than right after the previous kill, because Serf takes time to exit.
           revive();
           assertThat(program.err()).contains("listening to user events and queries");
         });
@@ -94,7 +94,9 @@ class ScriptFaultsIT {
     }
   }
 
-  /** Sends events whose scripts end. */
+  /**
+   * Sends events whose scripts exit normally.
+   */
   private void send(int round, Random random) {
     for (int i = random.nextInt(3); i >= 0; i--) {
       sent.add("go" + round + "-" + i);
@@ -146,7 +148,7 @@ class ScriptFaultsIT {
     int stops = trial.rounds(1, 5);
     for (int i = 0; i < stops; i++) {
       ProcessHandle script = block(i);
-      // The shell's builtin kill: a minimal Debian has no package with the program.
+      // Use the shell's builtin, because a minimal Debian has no kill program.
       Process kill = new ProcessBuilder("/bin/sh", "-c", "kill -STOP " + script.pid()).start();
       assertThat(kill.onExit().join().exitValue()).isZero();
       send(i, trial.random());
@@ -171,7 +173,7 @@ class ScriptFaultsIT {
       assertAllDoneOnce();
       program.process().destroyForcibly();
       assertThat(program.status()).isEqualTo(137);
-      // No process is left that could end it.
+      // The daemon is dead, so nothing else would stop the script.
       boolean ended = script.destroyForcibly();
       assertThat(ended || !script.isAlive()).isTrue();
       killed = true;

@@ -19,14 +19,15 @@ import java.util.function.Consumer;
  */
 final class ShiftedClock {
   /**
-   * The loader knows what {@code $LIB} is. The wrapper {@code faketime} is of no use: it fails if a
-   * killed program with the same process ID has left its semaphore.
+   * The path of libfaketime; the dynamic loader expands {@code $LIB}. The {@code faketime} wrapper is not used because it fails if a killed program with the same process ID has left its semaphore behind.
    */
   private static final String LIBRARY = "/usr/$LIB/faketime/libfaketimeMT.so.1";
 
   private final Path file;
 
-  /** Creates a clock that shows the right time, controlled by a file in this folder. */
+  /**
+   * Creates a clock that initially shows the real time and is controlled by a file in this folder.
+   */
   ShiftedClock(Path folder) {
     // The loader ignores a library that it cannot find: no clock would jump.
     Trial.require(
@@ -35,7 +36,9 @@ final class ShiftedClock {
     jump("+0");
   }
 
-  /** Returns a shell command with the clock at this value of {@code FAKETIME}. */
+  /**
+   * Wraps a shell command so that it runs with {@code FAKETIME} set to {@code time}.
+   */
   static String at(String time, String command) {
     return "LD_PRELOAD='" + LIBRARY + "' FAKETIME='" + time + "' " + command;
   }
@@ -53,7 +56,9 @@ final class ShiftedClock {
     }
   }
 
-  /** Lets the program use this clock. */
+  /**
+   * Returns a modifier that makes a program use this clock as its wall clock.
+   */
   Consumer<ProcessBuilder> shown() {
     Map<String, String> variables =
         Map.of(
@@ -67,7 +72,7 @@ final class ShiftedClock {
   }
 
   /**
-   * Lets the program also wait by this clock: after a jump forward it is as if the time had passed.
+   * Returns a modifier that makes a program use this clock for its monotonic clock as well, so that a forward jump acts like elapsed time.
    */
   Consumer<ProcessBuilder> passing() {
     Map<String, String> variables =

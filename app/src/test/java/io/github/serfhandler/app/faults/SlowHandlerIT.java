@@ -24,7 +24,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Handlers that are slow or never end. */
+/**
+ * Tests handlers that are slow or never return.
+ */
 class SlowHandlerIT {
   private static final int QUEUE = 20;
 
@@ -88,7 +90,9 @@ class SlowHandlerIT {
         text.replace("JAR", jar.toString()).replace("DIR", temp.toString()));
   }
 
-  /** Returns a value of a handler in handlers.json. */
+  /**
+   * Returns the entry of a handler in handlers.json.
+   */
   private static JsonObject handler(ConfDir conf, String name) {
     JsonObject all =
         JsonValue.parse(conf.text(".serf-handler/handlers.json").getBytes(StandardCharsets.UTF_8))
@@ -166,7 +170,7 @@ class SlowHandlerIT {
         "one of them runs", () -> assertThat(agent.process().descendants().toList()).isNotEmpty());
     List<ProcessHandle> children = agent.process().descendants().toList();
     long begin = System.nanoTime();
-    // Otherwise it would exit with 1 after ten seconds.
+    // If the handlers blocked the shutdown, the daemon would exit with status 1 after ten seconds.
     assertThat(agent.terminate()).isZero();
     long millis = (System.nanoTime() - begin) / 1_000_000;
     List<String> left = Files.readAllLines(temp.resolve("pids"));

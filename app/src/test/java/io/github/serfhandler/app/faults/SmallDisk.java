@@ -37,12 +37,16 @@ final class SmallDisk implements AutoCloseable {
     return enclosure;
   }
 
-  /** Returns a directory on it, as seen by the programs. */
+  /**
+   * Returns a directory on this disk, as seen by the programs.
+   */
   Path inside(String name) {
     return folder.resolve(name);
   }
 
-  /** Returns a configuration directory on it, as seen by the test. */
+  /**
+   * Returns a configuration directory on this disk, as seen by the test.
+   */
   ConfDir conf(String name) {
     return new ConfDir(enclosure.seen(folder.resolve(name)));
   }

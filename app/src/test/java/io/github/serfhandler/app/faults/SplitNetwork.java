@@ -33,21 +33,24 @@ final class SplitNetwork implements AutoCloseable {
 
   /** A node with a Serf agent and serf-handler. */
   record Node(String name, String side, Enclosure enclosure, ConfDir conf, PackagedProgram agent) {
-    /** Runs the command of Serf. */
+    /**
+     * Runs {@code serf ARGS} on this node.
+     */
     String serf(String... args) {
       return enclosure.run("exec serf \"$@\"", args);
     }
   }
 
   /**
-   * Starts this number of nodes on each side, and then serf-handler on all of them with these
-   * options. A node that joins later could count as the replacement of a failed one.
+   * Starts {@code each} Serf agents on each side, and only then serf-handler on all of them with these options. A node that joined later could be taken for the replacement of a failed one.
    */
   void start(int each, String... options) {
     start(each, child -> {}, options);
   }
 
-  /** The same with changes to the environment of serf-handler. */
+  /**
+   * Starts {@code each} Serf agents on each side, and then serf-handler on all of them with these options and these changes to its environment.
+   */
   void start(int each, Consumer<ProcessBuilder> changes, String... options) {
     for (int i = 1; i <= each; i++) {
       startSerf("left" + i, "left");

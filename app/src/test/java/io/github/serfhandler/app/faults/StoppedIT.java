@@ -41,7 +41,7 @@ class StoppedIT {
     int stops = trial.rounds(6, 80);
     try (FileWatch watch = fleet.watch()) {
       for (int i = 0; i < stops; i++) {
-        // Also all of them at once: unread events are buffered.
+        // Sometimes all daemons are stopped at once. Their unread events are buffered.
         int first = random.nextInt(3);
         List<SerfNode> stopped = nodes.subList(first, first + 1 + random.nextInt(3 - first));
         stopped.forEach(node -> signal(fleet, node, "STOP"));
@@ -148,7 +148,7 @@ class StoppedIT {
         SerfNode victim = nodes.get(random.nextInt(2));
         boolean untilFailed = trial.isFull() && i % 3 == 2;
         if (untilFailed) {
-          // Otherwise it could still count as failed from the previous stop.
+          // Otherwise the node could still be marked as failed from the previous stop.
           serf.awaitAllAlive(nodes.toArray(SerfNode[]::new));
         }
         victim.pause();

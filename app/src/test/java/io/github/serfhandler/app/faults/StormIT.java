@@ -51,8 +51,7 @@ class StormIT {
         publishUntilOneHolds(fleet, nodes, random);
         storm.get();
         join(nodes);
-        // A change that did not exist before the restarts: each program has to follow its agent
-        // again.
+        // A change made after the restarts shows that each daemon has reconnected to its Serf agent.
         nodes.forEach(fleet::movePort);
         // Twice, so that all agents also learn what the first one received last. A few gossip
         // messages can miss a node, which then waits for the next full exchange.
@@ -87,7 +86,7 @@ class StormIT {
             fleet.kill(node);
           } else {
             PackagedProgram program = fleet.program(node);
-            // A process that has not started yet is ended by the signal itself, or Java fails.
+            // A process that is still starting is killed by the signal itself, or the JVM fails to initialize.
             if (program.terminate() != 1 || !program.out().contains("initialization of VM")) {
               assertThat(program.status()).isIn(0, 143);
             }
@@ -121,7 +120,9 @@ class StormIT {
     nodes.stream().skip(1).forEach(node -> node.join(nodes.get(0)));
   }
 
-  /** An event that no node receives is lost. An update that one node has applied must reach all. */
+  /**
+   * Republishes an update until one node has applied it. An event that no node receives is lost, but an update that one node has applied must reach all of them.
+   */
   private static void publishUntilOneHolds(FaultFleet fleet, List<SerfNode> nodes, Random random) {
     Update update = fleet.next(random);
     Waiting.until(

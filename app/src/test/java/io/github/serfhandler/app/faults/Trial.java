@@ -27,7 +27,9 @@ final class Trial {
     assumeTrue(possible, reason);
   }
 
-  /** Returns the number of repetitions: the first in short runs, the second in full ones. */
+  /**
+   * Returns the number of repetitions: {@code inShort} in a short run, {@code inFull} in a full run.
+   */
   int rounds(int inShort, int inFull) {
     return full ? inFull : inShort;
   }
@@ -42,14 +44,12 @@ final class Trial {
     return seed;
   }
 
-  /** Returns the random numbers. */
   Random random() {
     return random;
   }
 
   /**
-   * Records the result in one line with figures: {@code "30 kills, 412 updates, none lost, no file
-   * incomplete"}. The last call counts.
+   * Records the result in one line with figures: {@code "30 kills, 412 updates, none lost, no file incomplete"}. Each call replaces the previous result.
    */
   void report(String format, Object... values) {
     result = String.format(Locale.ROOT, format, values);

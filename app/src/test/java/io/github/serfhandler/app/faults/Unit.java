@@ -18,9 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A program that runs as a service of systemd: {@link #stop} sends the signal of its unit and waits
- * for the end, and with {@code Restart=always} a program that ends by itself starts again.
- * Thread-safe.
+ * Simulates a systemd service: {@link #stop} sends the unit's stop signal and waits for the program to exit, and with {@code Restart=always} a program that exits by itself is restarted. Thread-safe.
  */
 final class Unit implements AutoCloseable {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(90);
@@ -83,7 +81,7 @@ final class Unit implements AutoCloseable {
       try {
         stopping.signal(stopSignal);
       } catch (IllegalStateException e) {
-        // It ended by itself just now, or the next line fails.
+        // The program has just exited by itself. If it has not, the next assertion fails.
       }
       assertThat(stopping.awaitEnd(STOP_TIMEOUT)).as("the end of " + log).isTrue();
     }
@@ -121,17 +119,20 @@ final class Unit implements AutoCloseable {
     return process.pid();
   }
 
-  /** Whether it was started and not stopped since. */
+  /**
+   * Returns whether the service has been started and not stopped since.
+   */
   synchronized boolean isStarted() {
     return process != null;
   }
 
-  /** Whether it runs now. */
   synchronized boolean isRunning() {
     return process != null && process.isRunning();
   }
 
-  /** Returns how often it ended by itself and was started again. */
+  /**
+   * Returns how many times the program exited by itself and was restarted.
+   */
   synchronized int crashes() {
     return crashes;
   }

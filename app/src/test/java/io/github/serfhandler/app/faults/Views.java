@@ -13,7 +13,9 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The problems as an operator reads them on a machine: by command, page and metrics. Stateless. */
+/**
+ * Reads the problems on a machine as an operator sees them: from the command line, the dashboard and the metrics. Stateless.
+ */
 final class Views {
   private static final Pattern METRIC =
       Pattern.compile(
@@ -21,7 +23,9 @@ final class Views {
 
   private Views() {}
 
-  /** Returns what the metrics have of a problem: {@code warning web1, web2: node failed}. */
+  /**
+   * Returns the parts of a problem that appear in the metrics, for example {@code warning web1, web2: node failed}.
+   */
   static String head(Problem problem) {
     return problem.severity().word()
         + " "
@@ -37,12 +41,16 @@ final class Views {
     return parse(out);
   }
 
-  /** Reads what {@code status --format=json} has printed. */
+  /**
+   * Parses the output of {@code status --format=json}.
+   */
   static List<Problem> parse(String json) {
     return JsonValue.parse(json).asArray().elements().stream().map(Problem::parse).toList();
   }
 
-  /** Returns what the dashboard shows; empty if serf-handler does not answer. */
+  /**
+   * Returns the problems on the dashboard, or empty if serf-handler does not respond.
+   */
   static Optional<List<Problem>> page(Host host) {
     return get(host, "/ui/data/state")
         .map(JsonValue::parse)
@@ -50,7 +58,9 @@ final class Views {
         .map(ProblemList::parse);
   }
 
-  /** Returns the {@link #head heads} in the metrics; empty if serf-handler does not answer. */
+  /**
+   * Returns the {@link #head heads} of the problems in the metrics, or empty if serf-handler does not respond.
+   */
   static Optional<List<String>> metrics(Host host) {
     return get(host, "/metrics")
         .map(
@@ -88,7 +98,9 @@ final class Views {
     return JsonValue.parse(value.group(1)).asText(); // Prometheus escapes as JSON does.
   }
 
-  /** Asks the API with or without TLS, and accepts any certificate. */
+  /**
+   * Sends a GET request to the API, with or without TLS. Accepts any certificate.
+   */
   private static Optional<String> get(Host host, String path) {
     String body =
         host.run(

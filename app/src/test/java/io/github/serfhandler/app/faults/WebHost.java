@@ -19,7 +19,9 @@ import java.util.Optional;
 final class WebHost {
   static final int PORT = 8080;
 
-  /** The web server listens here, too. */
+  /**
+   * A second port on which the web server listens.
+   */
   static final int OTHER_PORT = 8081;
 
   private static final String PAGE = page();
@@ -111,13 +113,17 @@ final class WebHost {
     return server;
   }
 
-  /** Installs the next version, which answers its health check with this status. */
+  /**
+   * Installs the next version, which responds to its health check with this status.
+   */
   void installNext(String health) {
     version++;
     write(health);
   }
 
-  /** Installs the version before. */
+  /**
+   * Installs the previous version.
+   */
   void installPrevious() {
     version--;
     write("200");
@@ -132,15 +138,16 @@ final class WebHost {
             .replace("HEALTH", health));
   }
 
-  /** Returns what the web server answers: its machine and its version. */
+  /**
+   * Returns the response body of the web server: its machine and its version.
+   */
   String answer() {
     return host.name() + " " + version;
   }
 
   /**
-   * The end of {@code systemctl restart web}.
-   *
-   * @param hasFailed whether a command of the unit has failed, or the web server has ended
+   * The result of {@code systemctl restart web}.
+   * @param hasFailed whether a command of the unit has failed, or the web server has exited
    */
   record Restart(boolean hasFailed) {
     void assertSucceeded() {
@@ -178,7 +185,9 @@ final class WebHost {
     return new Restart(hasFailed);
   }
 
-  /** Runs the commands of a line in the unit, and returns the first that failed. */
+  /**
+   * Runs the commands of a unit directive such as {@code ExecStop}, and returns the first one that failed.
+   */
   private Optional<PackagedProgram> run(String line, String... options) {
     List<String> lines = PAGE.lines().filter(each -> each.startsWith(line + "=")).toList();
     assertThat(lines).as(line + " of the unit").isNotEmpty();

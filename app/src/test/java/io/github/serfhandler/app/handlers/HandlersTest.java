@@ -97,12 +97,14 @@ class HandlersTest {
     return proxy.handlers().stream().map(Handler::name).toList();
   }
 
-  /** As {@code scp} does; a build may put the classes in another order, too. */
+  /**
+   * The jar is overwritten in place, as {@code scp} does. A build may also reorder the classes.
+   */
   @Test
   void goesOnWithTheClassesOfAJarThatIsOverwritten() {
     Handler old = load(changing("old", "")).handlers().get(0);
     Handler next = load(changing("new", "x".repeat(10_000))).handlers().get(0);
-    assertThat(old).hasToString("old"); // Only now it needs the other class.
+    assertThat(old).hasToString("old"); // This call is the first to need the other class.
     assertThat(next).hasToString("new");
   }
 
@@ -167,7 +169,9 @@ class HandlersTest {
         .containsExactly(own.name(), "b", "a", "ConsumerHandler", "ConfigHandler");
   }
 
-  /** A provider of the program. */
+  /**
+   * A provider that is on the program's own class path.
+   */
   public static final class BuiltIn implements HandlerProvider {
     @Override
     public void register(SerfHandlerProxy proxy) {

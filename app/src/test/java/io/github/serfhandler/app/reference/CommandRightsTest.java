@@ -25,12 +25,16 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The table of {@code security.md} has each command, and none works without what it names. */
+/**
+ * Checks that the table in {@code security.md} lists every command, and that no command works without the rights listed for it.
+ */
 class CommandRightsTest {
   private static final String HEAD = "| command | needs |";
   private static final Pattern NAME = Pattern.compile("`([^`]+)`");
 
-  /** Of all commands that change what other nodes see, and end by themselves. */
+  /**
+   * Arguments for each command that changes what other nodes see and exits by itself.
+   */
   private static final Map<String, String> ARGUMENTS =
       Map.of(
           "tags add",
@@ -54,13 +58,17 @@ class CommandRightsTest {
           "once",
           "shop/job -- true");
 
-  /** These need an editor or a store, and publish as the others do. */
+  /**
+   * Commands that are not run because they need an editor or a configuration source. They publish in the same way as the others.
+   */
   private static final List<String> NOT_RUN =
       List.of("config edit", "etcd", "watch etcd", "watch dir", "watch store");
 
   @TempDir private Path folder;
 
-  /** Returns the commands in the rows with this text. */
+  /**
+   * Returns the commands whose table rows require this right.
+   */
   private static List<String> needing(String text) throws IOException {
     return Files.readAllLines(Path.of("../docs/reference/security.md")).stream()
         .dropWhile(line -> !line.equals(HEAD))

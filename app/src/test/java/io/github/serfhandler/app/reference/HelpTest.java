@@ -12,7 +12,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The texts of {@code --help} are complete; {@code -Dregenerate} as in {@link ReferenceTest}. */
+/**
+ * Checks that the {@code --help} texts are complete. {@code -Dregenerate} updates them, as in {@link ReferenceTest}.
+ */
 class HelpTest {
   static List<String> commands() {
     List<String> names = new ArrayList<>(new Commands().names());

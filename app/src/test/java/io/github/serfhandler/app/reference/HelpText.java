@@ -12,8 +12,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The files that {@code --help} prints. The description and the examples of a command are written
- * there; all else is generated. Stateless.
+ * Generates the files that {@code --help} prints. The description and examples of a command are maintained by hand in its file, and the rest is generated. Stateless.
  */
 final class HelpText {
   private static final Path FOLDER = Path.of("src/main/resources/io/github/serfhandler/app/help");
@@ -26,7 +25,9 @@ final class HelpText {
     return FOLDER.resolve(name.replace(' ', '-') + ".txt");
   }
 
-  /** Returns what that file should contain. */
+  /**
+   * Returns the expected content of the help file for a command, a group or the program.
+   */
   static String of(CommandTable table, String name) {
     if (name.equals("serf-handler")) {
       return ofProgram(table);
@@ -36,7 +37,9 @@ final class HelpText {
         : of(table.find(name).orElseThrow());
   }
 
-  /** Returns what the file says before the usage. */
+  /**
+   * Returns the text of a command's help file that precedes the usage section.
+   */
   private static String description(Command command) {
     return part(command, "", "\n\nUsage:\n");
   }

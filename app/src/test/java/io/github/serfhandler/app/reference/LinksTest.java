@@ -15,7 +15,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Links between the pages lead to a file and a heading that exist. */
+/**
+ * Checks that links between the pages point to existing files and headings.
+ */
 class LinksTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Pattern CODE = Pattern.compile("(?ms)^ *```.*?^ *```$");

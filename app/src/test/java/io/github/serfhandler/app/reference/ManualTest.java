@@ -10,7 +10,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The index of the manual names each page, and the architecture page names existing classes. */
+/**
+ * Checks that the manual's index lists every page, and that the architecture page names only existing classes.
+ */
 class ManualTest {
   private static final Path DOCS = Path.of("..", "docs");
   private static final Path INDEX = DOCS.resolve("README.md");

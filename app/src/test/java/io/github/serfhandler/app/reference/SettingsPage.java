@@ -32,7 +32,9 @@ final class SettingsPage {
 
   private SettingsPage() {}
 
-  /** Returns the page with the explanations that are written in the committed one. */
+  /**
+   * Generates the page, keeping the hand-written explanations of the committed version.
+   */
   static String text() {
     String page;
     try {
@@ -132,7 +134,9 @@ final class SettingsPage {
     return sentences.length == 1 ? "" : " " + sentences[1];
   }
 
-  /** Returns the begin of the row of a setting, with the anchor for links to it. */
+  /**
+   * Returns the start of a setting's table row, including its link anchor.
+   */
   private static String anchor(Setting<?> setting) {
     return "| <a id=\"" + setting.key().replace(".", "") + "\"></a>";
   }

@@ -44,7 +44,9 @@ class FileSettingTest {
         SettingsLoader.load(Map.of("SERF_HANDLER_CONFIG", file.toString()), Map.of()));
   }
 
-  /** As in a check; but to find and xargs, {@code {}} means something else. */
+  /**
+   * In a reload command, {@code {}} is replaced with the file, as in a check command. The exceptions are find and xargs, for which it has its own meaning.
+   */
   @Test
   void tellsTheReloadTheFile() throws IOException {
     List<FileSpec> files =
@@ -59,7 +61,9 @@ class FileSettingTest {
             List.of("find", "/x", "-exec", "touch", "{}", ";"));
   }
 
-  /** A process that has given its block a name beside another one finds it after a restart. */
+  /**
+   * A process that has named its block because another block was in the file finds it again after a restart.
+   */
   @Test
   void findsTheBlockOfItsDirectory() throws IOException {
     Path hosts =

@@ -127,7 +127,9 @@ class SettingsAsSavedTest {
         .hasMessageContaining("conf.yml:1: is not UTF-8; save the file as UTF-8");
   }
 
-  /** Docker passes the variables of a file on as they are written there. */
+  /**
+   * Docker passes the variables of an environment file verbatim.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"/srv/conf\r", "\"/srv/conf\"", "/srv/conf "})
   void readsVariablesAsSavedOnWindowsAndRejectsQuotes(String text) {

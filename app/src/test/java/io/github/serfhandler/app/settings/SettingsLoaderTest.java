@@ -67,7 +67,9 @@ class SettingsLoaderTest {
     assertThat(settings.origin(SettingsTable.GUARD)).isEqualTo(Origin.DEFAULT);
   }
 
-  /** For commands that only look. */
+  /**
+   * Read-only commands use the valid settings of a file that contains a mistake.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -114,7 +116,9 @@ class SettingsLoaderTest {
             Map.entry("SERF_HANDLER_CONFIG", file.toAbsolutePath().toString()));
   }
 
-  /** Unchanged, and with all commented settings enabled. */
+  /**
+   * Loads the file both unchanged and with all commented-out settings enabled.
+   */
   @Test
   void readsTheFileOfThePackage() throws IOException {
     Path packaged = Path.of("../packaging/serf-handler.yml");

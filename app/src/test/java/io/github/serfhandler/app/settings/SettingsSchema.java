@@ -104,7 +104,7 @@ public final class SettingsSchema {
     Map<String, Object> properties = new TreeMap<>();
     table.forEach(field -> properties.put(field.name(), schema(field.type())));
     if (properties.containsKey("on")) {
-      properties.put("true", properties.get("on")); // As in YAML 1.1.
+      properties.put("true", properties.get("on")); // YAML 1.1 reads the key "on" as true.
     }
     return Map.of("type", "object", "additionalProperties", false, "properties", properties);
   }

@@ -36,7 +36,7 @@ class SettingsTableTest {
   @Test
   void usesNoKeyBothAsAValueAndAsAGroup() {
     for (Setting<?> setting : SettingsTable.ALL) {
-      // The setting with the name of the file has no key in it: config is a group there.
+      // The setting that names the settings file cannot appear in that file, where config is a group.
       assertThat(SettingsTable.ALL)
           .noneMatch(other -> setting.inFile() && other.key().startsWith(setting.key() + "."));
     }
@@ -73,8 +73,7 @@ class SettingsTableTest {
   }
 
   /**
-   * For any set of sources of a value, the one with the highest precedence counts, for every
-   * setting.
+   * For every setting and any combination of origins, the value with the highest precedence applies.
    */
   @Property
   void usesTheSourceWithTheHighestPrecedence(

@@ -95,7 +95,7 @@ class AgentAwayIT {
     conf.awaitText(nodes.get(0).host());
     Waiting.until(
         "the new port", () -> assertThat(conf.text("services.json")).contains("\"port\": 81"));
-    // The start of the hold, and reasons for the loss: a restart causes several.
+    // One warning for the start of the hold, plus the reasons for the lost connection, of which a restart causes several.
     assertThat(program.logged("WARN")).hasSizeGreaterThanOrEqualTo(2);
     assertThat(program.terminate()).isZero();
     node.setTag("svc", "p/web:80");

@@ -82,7 +82,7 @@ class ApiSocketIT {
 
     first.signal("KILL");
     assertThat(first.status()).isEqualTo(128 + 9);
-    PackagedProgram next = start(nodes.get(0)); // In place of the old socket.
+    PackagedProgram next = start(nodes.get(0)); // The new daemon has replaced the stale socket.
     assertThat(put(STRANGER, "agent/service/deregister/web", "")).contains("403");
     assertThat(put(WEB, "../command/drain", "{}")).contains("403");
     assertThat(put(WEB, "agent/service/deregister/web", "")).contains("200");

@@ -31,7 +31,9 @@ final class BackupNode {
   private final SerfNode node;
   private final Path settings;
 
-  /** Starts the node with more lines of settings. */
+  /**
+   * Starts the node with {@code more} appended to its settings.
+   */
   BackupNode(SerfCluster serf, Programs programs, Path temp, String name, String more)
       throws IOException {
     settings =
@@ -64,7 +66,9 @@ final class BackupNode {
         Stream.concat(Stream.of(more), Stream.of("--config=" + settings)).toArray(String[]::new));
   }
 
-  /** Lets the commands of a child process use this node. */
+  /**
+   * Points the commands of a child process at this node.
+   */
   void select(ProcessBuilder child) {
     try {
       Path file =

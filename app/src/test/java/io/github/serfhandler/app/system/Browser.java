@@ -23,8 +23,7 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * A headless Chromium, controlled by the JSON of WebDriver. Confined to the test's thread.
- *
+ * A headless Chromium, controlled through the WebDriver protocol. Confined to the test's thread.
  * <p>Close it before the {@link Programs} that it was started with.
  */
 final class Browser implements AutoCloseable {
@@ -170,12 +169,16 @@ final class Browser implements AutoCloseable {
     return lines;
   }
 
-  /** Returns a picture of the page, PNG. */
+  /**
+   * Returns a screenshot of the page as PNG.
+   */
   byte[] screenshot() {
     return Base64.getDecoder().decode(send("GET", session + "/screenshot", null).asText());
   }
 
-  /** Ends the browser, which removes its files. */
+  /**
+   * Quits the browser, which removes its files.
+   */
   @Override
   public void close() {
     JsonValue unused = send("DELETE", session, null);

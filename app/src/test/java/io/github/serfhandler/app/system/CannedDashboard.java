@@ -13,8 +13,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Serves the files of the dashboard with data that a test has written: a state that takes a cluster
- * minutes to reach is there at once. Thread-safe.
+ * Serves the dashboard's files with data supplied by a test, so that a state that a real cluster needs minutes to reach is available immediately. Thread-safe.
  */
 final class CannedDashboard implements AutoCloseable {
   private static final Map<String, String> TYPES =
@@ -31,7 +30,9 @@ final class CannedDashboard implements AutoCloseable {
     server.start();
   }
 
-  /** Answers {@code data/NAME} with this JSON from now on. */
+  /**
+   * Sets the JSON response to requests for {@code data/NAME}.
+   */
   void answer(String name, String json) {
     data.put(name, json);
   }
@@ -39,7 +40,7 @@ final class CannedDashboard implements AutoCloseable {
   private void answer(HttpExchange exchange) throws IOException {
     String path = exchange.getRequestURI().getPath().substring(1);
     if (path.equals("data/state") && !exchange.getRequestURI().getQuery().contains("index=0")) {
-      return; // It waits for a change.
+      return; // The request is a long poll for a change, so it gets no response.
     }
     byte[] body;
     if (path.startsWith("data/")) {

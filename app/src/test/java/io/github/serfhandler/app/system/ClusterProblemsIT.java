@@ -159,7 +159,8 @@ class ClusterProblemsIT {
     Waiting.until(
         "the problem",
         () -> {
-          String metrics = metrics(); // The daemon checks other nodes only while it is observed.
+          // The daemon checks other nodes only while a client reads its metrics or dashboard.
+          String metrics = metrics();
           List<Problem> problems = problems();
           assertThat(problems).hasSize(1);
           Problem problem = find(problems, code, List.of(node), values);

@@ -135,7 +135,7 @@ class ConfigConvergenceIT {
 
   @Test
   void doesNotDisturbHandlersOfTheOriginalProgram() throws Exception {
-    // It handles only config_updated, and fails for all other events.
+    // This handler processes only config_updated, and fails for all other events.
     Path seen = temp.resolve("seen");
     Path other = temp.resolve("other");
     String old =

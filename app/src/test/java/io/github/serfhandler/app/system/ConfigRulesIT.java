@@ -94,7 +94,9 @@ class ConfigRulesIT {
     assertThat(fleet.program(node).err()).contains("version 1 applied at once, not in turns");
   }
 
-  /** The others repeat a rejected version more and more rarely. */
+  /**
+   * Other nodes resend a rejected version at increasing intervals.
+   */
   @Test
   void getsARejectedValueAfterTheReloadThatAllowsIt() throws IOException {
     Path settings = Files.writeString(temp.resolve("conf.yml"), "products: p\n");

@@ -38,7 +38,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Looks at the dashboard with a real browser. */
+/**
+ * Tests the dashboard in a real browser.
+ */
 @Timeout(600)
 class DashboardIT {
   @TempDir static Path temp;
@@ -143,7 +145,7 @@ class DashboardIT {
     browser.awaitText("db1: no instance of shop/db is in service", "db1 failed");
     nodes.get(0).kill();
     browser.awaitText("the Serf agent does not answer", "Nodes, as of", "web1 no answer");
-    // Otherwise web2 could inform the restarted agent at once.
+    // Otherwise web2 could immediately tell the restarted Serf agent about the other members.
     nodes.get(1).pause();
     nodes.get(0).restart();
     browser.awaitText("web2 missing");
@@ -220,7 +222,7 @@ class DashboardIT {
 
   @Test
   void comparesTheNodes() throws IOException {
-    // With this profile, queries wait 3.2 s for the answers, not 1.6 s.
+    // With this profile, queries wait 3.2 s for responses instead of 1.6 s.
     SerfOptions patient = node("web1").withProfile("lan");
     List<SerfNode> nodes = serf.startJoined(List.of(patient, node("web2"), node("web3")));
     open(nodes.get(0).rpcAddr());
@@ -238,8 +240,7 @@ class DashboardIT {
     browser.awaitText("limits version 0");
     browser.eval("document.querySelector('.config a').click()");
     browser.awaitText("Compare all nodes");
-    // As if 16 s had passed, which a query can take if one node does not answer. The page itself
-    // waits 10 s for news.
+    // Simulate that 16 s have passed, which a query can take if one node does not respond. The page's own long poll has a timeout of 10 s.
     browser.eval(
         "AbortSignal.timeout = millis =>"
             + " millis > 16000 || millis === 10000"
@@ -264,7 +265,9 @@ class DashboardIT {
     browser.awaitText("web2: serf-handler does not answer");
   }
 
-  /** Changes the configuration, and waits until both nodes with serf-handler have followed. */
+  /**
+   * Changes the configuration, and waits until both nodes that run serf-handler have applied the change.
+   */
   private void config(String... arguments) {
     Stream<String> all =
         Stream.concat(
@@ -276,9 +279,8 @@ class DashboardIT {
   }
 
   /**
-   * Returns the state of a load balancer and three web servers, where all is well.
-   *
-   * @param sections the members of a JSON object, which replace those of that state
+   * Returns the state of a healthy cluster with a load balancer and three web servers.
+   * @param sections JSON fields that replace those of the healthy state
    */
   private static String state(String... sections) {
     String well =
@@ -317,7 +319,9 @@ class DashboardIT {
         .formatted(severity, kind, text, about, node);
   }
 
-  /** Returns what a node sees of the three instances of shop/web. */
+  /**
+   * Returns a consumer's reachability report for the three instances of shop/web.
+   */
   private static String use(String node, String program, String reason, String... unreached) {
     return """
         {"node": "%s", "program": "%s", "service": "shop/web", "instances": 3, "reached": %d, "unreached": [%s]}
@@ -335,7 +339,9 @@ class DashboardIT {
     return "\"%s\": [%s]".formatted(name, String.join(",", items));
   }
 
-  /** Opens the page with a {@link #state}, and without serf-handler. */
+  /**
+   * Opens the dashboard with a canned {@link #state}, without running serf-handler.
+   */
   private CannedDashboard show(String... sections) throws IOException {
     CannedDashboard page = new CannedDashboard(state(sections));
     canned.add(page);
@@ -432,7 +438,7 @@ class DashboardIT {
         "[[\"lb1\", 0, \"1\"], [\"web1\", 0, \"0c\"], [\"web2\", 1, \"0a\"], [\"web3\", 0, \"0b\"]]");
     browser.open(page.url());
     browser.awaitText("shop/db version 13 is on its way", "Being tried 1 web2");
-    // That was less than the publisher says, so the page asks again. Most answers get lost.
+    // The responses showed less progress than the publisher reports, so the page queries again. Most responses are lost.
     page.answer("turns", "[[\"web3\", 2, \"0b\"]]");
     browser.awaitText(
         "2 of 4 nodes, from lb1 Have it 1 web2 Being tried 1 web3 Next, in this order 2 web1 lb1");
@@ -446,7 +452,9 @@ class DashboardIT {
         "is being taken back", "Still have it 1 web2 Gave it back 1 web3 Never had it 2");
   }
 
-  /** Serf does not use adjustments that would make the time negative. */
+  /**
+   * Serf ignores coordinate adjustments that would make the round-trip time negative.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -478,7 +486,7 @@ class DashboardIT {
     browser.awaitText("serf-handler does not answer", "All was well", "web:8080");
     startAgent(node.rpcAddr());
     browser.awaitText("All is well", "serf-handler started", "web1");
-    assertThat(browser.log()).isNotEmpty(); // The failed requests.
+    assertThat(browser.log()).isNotEmpty(); // The log contains the failed requests.
   }
 
   @Test
@@ -628,7 +636,7 @@ class DashboardIT {
       browser.type("#token", "open sesame\n");
       browser.awaitText("All is well", "fake");
       assertThat(browser.log()).allMatch(line -> line.contains("403"));
-      // Who takes the port while serf-handler restarts has the same storage.
+      // Another program that takes the port while serf-handler restarts could read the browser's storage.
       assertThat(browser.eval("JSON.stringify({...sessionStorage, ...localStorage})"))
           .doesNotContain("sesame");
 
@@ -644,7 +652,9 @@ class DashboardIT {
     }
   }
 
-  /** The contrast of each text with the colour behind it, after WCAG 2. */
+  /**
+   * A script that returns the lowest contrast between any text and its background, as defined by WCAG 2.
+   */
   private static final String LOWEST_CONTRAST =
       """
       (() => {

@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** nginx and HAProxy in front of the dashboard as the manual says, each with a password. */
+/**
+ * Runs nginx and HAProxy as reverse proxies for the dashboard, configured as in the manual, each with a password.
+ */
 final class DashboardProxies {
   private static final Path PAGE = Path.of("../docs/how-to/dashboard.md");
 
@@ -61,7 +63,9 @@ final class DashboardProxies {
 
   private DashboardProxies() {}
 
-  /** Starts both; returns their addresses of the page, without the closing slash. */
+  /**
+   * Starts both proxies and returns their dashboard URLs, without the trailing slash.
+   */
   static List<String> start(Programs programs, Path folder, int apiPort) throws IOException {
     int nginx = FreePort.find();
     int haproxy = FreePort.find();

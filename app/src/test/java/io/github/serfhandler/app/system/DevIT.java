@@ -65,7 +65,9 @@ class DevIT {
         () -> assertThat(agents).noneMatch(ProcessHandle::isAlive));
   }
 
-  /** The environment of both terminals names the agent and the files of the service. */
+  /**
+   * In both terminals, the environment points to the Serf agent and the files of the installed service.
+   */
   @Test
   void doesNotUseTheAgentAndTheFilesOfTheService() throws IOException {
     try (FakeAgent service = FakeAgent.start()) {
@@ -119,7 +121,9 @@ class DevIT {
     }
   }
 
-  /** Otherwise it could follow another program that opens the port next. */
+  /**
+   * Otherwise the daemon could connect to another program that opens the port next.
+   */
   @Test
   void stopsWhenItsFirstAgentEnds() {
     try (FakeAgent address = FakeAgent.start()) {

@@ -33,7 +33,7 @@ class DevLeftoversIT {
 
   @Test
   void removesFilesOfAKilledRun() throws IOException, InterruptedException {
-    // Its address is free while it is stopped, and no other program uses it.
+    // The fake agent reserves an address that is free while it is stopped and that no other program uses.
     try (FakeAgent address = FakeAgent.start()) {
       address.stop();
       ConfDir conf = new ConfDir(temp.resolve("conf"));

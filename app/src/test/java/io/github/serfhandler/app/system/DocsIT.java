@@ -78,7 +78,9 @@ class DocsIT {
     }
   }
 
-  /** Returns false if an agent runs on this machine. */
+  /**
+   * Listens on Serf's RPC port. Returns false if a real Serf agent on this machine already uses it.
+   */
   private static boolean listen(ServerSocketChannel service) throws IOException {
     try {
       service.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 7373));
@@ -118,7 +120,9 @@ class DocsIT {
         && !command.contains("--help");
   }
 
-  /** Simulates later terminals of a reader who has typed the line with export. */
+  /**
+   * Sets up a further terminal of a reader who has typed the documented {@code export} line.
+   */
   private void terminal(ProcessBuilder child) {
     child.directory(temp.toFile());
     if (!addresses.isEmpty()) {
@@ -126,7 +130,9 @@ class DocsIT {
     }
   }
 
-  /** Uses the printed addresses, and gives slow machines more time. */
+  /**
+   * Adapts a documented command to use the addresses that --dev printed, and to give slow machines more time.
+   */
   private String asPrinted(String command) {
     String printed =
         command

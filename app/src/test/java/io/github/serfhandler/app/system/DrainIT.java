@@ -22,7 +22,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code drain} and {@code undrain} on two nodes, whose service a third node uses. */
+/**
+ * Runs {@code drain} and {@code undrain} on two nodes that provide a service, with a third node as its consumer.
+ */
 @Timeout(600)
 class DrainIT {
   @RegisterExtension static final SerfCluster SERF = SerfCluster.create();
@@ -51,7 +53,7 @@ class DrainIT {
               - {format: env, path: FOLDER/env, wait: 0s, reload: [test, "!", -e, FOLDER/broken]}
             """
                 .replace("FOLDER", folder.toString()));
-    // As on a full disk: only the agent itself can tell the command why about its files.
+    // Block the status file, as a full disk would, so that the why command can learn about the files only from the daemon itself.
     Files.createDirectories(folder.resolve("user/.serf-handler/files.json/blocked"));
     PackagedProgram unused =
         PROGRAMS.start(
@@ -90,7 +92,9 @@ class DrainIT {
     return Run.of(args.toArray(String[]::new));
   }
 
-  /** Drains the second node until it says why it is still in use: a slow node answers later. */
+  /**
+   * Repeats {@code drain} on the second node until it reports this reason for still being in rotation. A slow node may respond too late for one attempt.
+   */
   private static void awaitUse(String reason, String... drain) {
     List<String> command = new ArrayList<>(List.of(drain));
     command.addAll(List.of("--wait", "--timeout=3s"));
@@ -106,7 +110,7 @@ class DrainIT {
   @Test
   @Tag("smoke")
   void endsWhenNoNodeUsesTheServiceAnyMore() {
-    for (int i = 0; i < 2; i++) { // Once more changes nothing.
+    for (int i = 0; i < 2; i++) { // Draining a second time changes nothing.
       Run drained = run(nodes.get(0), "drain", "shop/web:80", "--wait");
       assertThat(drained.status()).as(drained.toString()).isZero();
       assertThat(drained.err())
@@ -133,7 +137,7 @@ class DrainIT {
   void namesTheNodesThatStillUseTheService() throws IOException {
     Files.createFile(folder.resolve("broken"));
     awaitUse("still use this node: user: the reload of env failed: test status 1", "drain");
-    Waiting.until( // Gossip can lose its question.
+    Waiting.until( // Retried because gossip can lose the query.
         "the reason",
         () -> {
           Run why = run(nodes.get(2), "why", "shop/web", "b", "--config=" + settings());

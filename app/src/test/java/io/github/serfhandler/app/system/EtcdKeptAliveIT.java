@@ -129,7 +129,7 @@ class EtcdKeptAliveIT {
       fleet.awaitContents(Map.of("before", "{\"n\":0}", "db", "{\"n\":1}"));
 
       ProcessHandle first = child(supervisord, "/java");
-      // Stopped, so that all of these changes happen while no watcher runs.
+      // Suspend supervisord, so that all of these changes happen while no watcher runs.
       PackagedProgram unused = supervisord.signal("STOP");
       assertThat(first.destroyForcibly()).isTrue();
       etcd.put("/p/db", "{\"n\":2}");
@@ -176,8 +176,7 @@ class EtcdKeptAliveIT {
   }
 
   /**
-   * Returns its own child process; shortly before it starts etcdctl, a copy of it has the same
-   * name.
+   * Returns a direct child of supervisord. Other descendants are ignored because, just before the child starts etcdctl, its forked copy has the same name.
    */
   private static ProcessHandle child(PackagedProgram supervisord, String command) {
     List<ProcessHandle> found =

@@ -65,12 +65,16 @@ class EtcdPipeIT {
     etcd.close();
   }
 
-  /** The start of a {@code etcdctl watch} command of v3. */
+  /**
+   * Returns the leading arguments of an {@code etcdctl watch} command (API v3).
+   */
   private List<String> v3() {
     return List.of("etcdctl", "--endpoints=" + etcd.endpoint(), "watch", "--prefix", "/", "--");
   }
 
-  /** The start of a {@code etcdctl exec-watch} command of v2. */
+  /**
+   * Returns the leading arguments of an {@code etcdctl exec-watch} command (API v2).
+   */
   private List<String> v2() {
     return List.of(
         "etcdctl", "--endpoints=" + etcd.endpoint(), "exec-watch", "--recursive", "/", "--");
@@ -91,7 +95,9 @@ class EtcdPipeIT {
         all.toArray(new String[0]));
   }
 
-  /** Starts a pipe of v3 and waits until it watches. */
+  /**
+   * Starts a pipe with API v3 and waits until it is watching.
+   */
   private PackagedProgram watch(String... args) {
     PackagedProgram pipe = pipe(v3(), "3", args);
     awaitWatchers(WATCHERS, 1);
@@ -100,7 +106,9 @@ class EtcdPipeIT {
     return pipe;
   }
 
-  /** Starts a pipe of v2 and waits until it watches. */
+  /**
+   * Starts a pipe with API v2 and waits until it is watching.
+   */
   private PackagedProgram execWatch(String... args) {
     PackagedProgram pipe = pipe(v2(), "2", args);
     awaitWatchers(WATCHERS_OF_V2, 1);
@@ -194,7 +202,7 @@ class EtcdPipeIT {
     etcd.put("/p/db", "{\"port\": 2}");
     awaitContent("db", "{\"port\": 2}");
     assertThat(onNode("db").version().number()).as("status " + status).isGreaterThan(old);
-    // The node may have it before the pipe reports it.
+    // The node may have the value before the pipe reports it.
     unused = after.awaitErr("was published as version ");
   }
 
@@ -212,7 +220,7 @@ class EtcdPipeIT {
     remove("/p/db");
     Waiting.until("the deletion", () -> assertThat(fleet.files(node)).doesNotContainKey("db"));
 
-    // All of these are passed on at once.
+    // etcdctl runs the commands for these changes concurrently.
     for (int i = 1; i <= 8; i++) {
       set("/p/web", "{\"port\": " + i + "}");
     }

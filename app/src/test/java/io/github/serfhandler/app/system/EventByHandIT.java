@@ -219,7 +219,9 @@ class EventByHandIT {
         .contains("DEBUG event: the provider Sample of ");
   }
 
-  /** Every member can send it, so it must not fill the log. */
+  /**
+   * Any member can send such a query, so it must not fill the log.
+   */
   @Test
   void ignoresAnInvalidQueryAboutServices() {
     PackagedProgram program = run(query("service_use"));

@@ -45,7 +45,7 @@ class EventIT {
   @BeforeAll
   static void startAgent() throws IOException {
     jar = SampleHandlers.build(shared);
-    // Its command needs the address of the agent, so the first events find no script.
+    // The handler's command needs the address of the Serf agent, so it is written later and the first events find no script.
     Path handler =
         Files.writeString(
             shared.resolve("handler"), "[ ! -f \"$1\" ] || . \"$1\"\n: >\"$1.called\"\n");
@@ -97,7 +97,9 @@ class EventIT {
     Waiting.until(text + " in the event log", () -> assertThat(log()).contains(text));
   }
 
-  /** Sends a query, which continues until an answer arrives or the test ends. */
+  /**
+   * Sends a query that stays open until a response arrives or the test ends.
+   */
   private PackagedProgram ask(String query, String payload) {
     return programs.shell(
         shared,
@@ -190,7 +192,9 @@ class EventIT {
     }
   }
 
-  /** First all that is derived from the change, then the commands, then the answer. */
+  /**
+   * The generated files are written first, then the commands run, and the response is sent last.
+   */
   @Test
   void answersWhenTheFilesAndCommandsOfAChangeAreDone(@TempDir Path temp) throws IOException {
     Path settings = temp.resolve("settings.yml");
@@ -239,7 +243,9 @@ class EventIT {
                 .contains("Response from 'node1': {\"failed\":[],\"more\":false}\n"));
   }
 
-  /** Only agent knows them, and handlers of the user have nothing to do with it. */
+  /**
+   * Only the daemon knows why services are down, and the query does not concern user handlers.
+   */
   @Test
   void ignoresTheQueryForReasons() throws IOException {
     PackagedProgram asking = ask("services_down", "");
@@ -254,7 +260,7 @@ class EventIT {
   void sendsNoAnswerToAnUnknownQuery() {
     PackagedProgram asking = ask("unknown", "");
     awaitLog("query unknown: event not handled by Web, ConsumerHandler, ConfigHandler\n");
-    // The next query is answered, so that a late answer to this one would have arrived.
+    // Once the next query has a response, a late response to this one would have arrived.
     PackagedProgram next = ask("load", "x");
     Waiting.until("the next answer", () -> assertThat(next.out()).contains("0.42 for x"));
     assertThat(asking.out()).doesNotContain("Response");

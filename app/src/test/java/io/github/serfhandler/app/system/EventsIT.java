@@ -45,7 +45,8 @@ class EventsIT {
   @Test
   void handlesUserEventsAndQueriesAndStopsCleanly() {
     ConfDir conf = new ConfDir(temp.resolve("conf"));
-    PackagedProgram program = follow(conf, "--config-sync=off"); // Else it gets its own events.
+    // With config sync on, the daemon would also receive its own events.
+    PackagedProgram program = follow(conf, "--config-sync=off");
     assertThat(agent.awaitStream("stream").type())
         .isEqualTo("user,query,member-join,member-leave,member-failed,member-update,member-reap");
     assertThat(agent.push(Records.user(1, "dream", new byte[0]))).isEqualTo(1);

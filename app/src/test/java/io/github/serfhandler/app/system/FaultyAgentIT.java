@@ -30,7 +30,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests {@code agent} and {@code members} with an agent that sends invalid answers. */
+/**
+ * Tests {@code agent} and {@code members} with a Serf agent that sends invalid responses.
+ */
 @Timeout(600)
 class FaultyAgentIT {
   private static final FakeMember SELF =
@@ -47,7 +49,9 @@ class FaultyAgentIT {
   private static ConfDir conf;
   private static PackagedProgram resident;
 
-  /** One process for all faults: it must recover from each. */
+  /**
+   * Starts one daemon for all faults, because it must recover from each of them.
+   */
   @BeforeAll
   static void startFollowing() {
     conf = new ConfDir(shared.resolve("conf"));
@@ -65,7 +69,9 @@ class FaultyAgentIT {
     agent.close();
   }
 
-  /** Sends valid answers. New members in the stats trigger a read at once. */
+  /**
+   * Makes the fake agent send valid responses again. New members in its stats trigger an immediate read.
+   */
   private static void healthy() {
     for (String command : List.of("handshake", "stats", "members")) {
       agent.reset(command);
@@ -78,7 +84,7 @@ class FaultyAgentIT {
   }
 
   /**
-   * One fault of each kind, if all are handled in the same way as in an answer to {@code members}.
+   * Returns one fault of each kind, for cases that are handled in the same way as a response to {@code members}.
    */
   static Stream<Arguments> someFaults() {
     List<String> names = List.of("half a body", "a member without a name", "nothing, for ever");
@@ -89,7 +95,9 @@ class FaultyAgentIT {
     return Arguments.of(name, answer);
   }
 
-  /** Changes the answer of a healthy agent. */
+  /**
+   * Returns a modified form of the valid response to {@code members}.
+   */
   private static Answer modified(Function<byte[], byte[]> modify) {
     return x ->
         x.raw(
@@ -185,7 +193,7 @@ class FaultyAgentIT {
     agent.on(command, answer);
     hint();
     conf.awaitStatus("state", "agent-away");
-    // One, plus one for each retry that failed with another reason.
+    // Expect one warning, plus one for each retry that failed for a different reason.
     Waiting.until(
         "a warning",
         () ->
@@ -240,7 +248,7 @@ class FaultyAgentIT {
     try (FakeAgent own = FakeAgent.start()) {
       own.members(SELF);
       ConfDir mine = new ConfDir(temp.resolve("conf"));
-      // The timeout of an answer is longer than this test waits for the end.
+      // The RPC timeout is longer than this test waits for the daemon to exit.
       PackagedProgram program =
           programs.start(
               "agent", "--rpc-addr=" + own.rpcAddr(), "--rpc-timeout=10m", mine.option());

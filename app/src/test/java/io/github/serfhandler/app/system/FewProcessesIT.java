@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Other programs of the user leave no process or thread to a running agent, and end again. */
+/**
+ * Tests that the daemon survives a period in which it cannot start processes or threads because its user has reached the process limit.
+ */
 class FewProcessesIT {
   private static final int USER = 54_323;
   private static final int MAX = 4096;
@@ -51,7 +53,7 @@ class FewProcessesIT {
   @Test
   void theAgentGoesOn() throws IOException {
     assumeTrue(Files.getAttribute(temp, "unix:uid").equals(0), "run as root");
-    // As /tmp: in a directory of many users, a thread opens the files.
+    // In a world-writable directory such as /tmp, the daemon needs a thread to open files.
     Files.setPosixFilePermissions(temp, PosixFilePermissions.fromString("rwxrwxrwx"));
     assumeTrue(programs.run(this::asUser, "--version").status() == 0, "others may not read here");
     Path file = temp.resolve("services.json");

@@ -80,7 +80,9 @@ class FollowIT {
     return node;
   }
 
-  /** Gossip can miss a member, which then never lists a short-lived node as left. */
+  /**
+   * Makes a node leave, and waits until no member lists it as alive. Gossip can miss a member, which then never lists a short-lived node as left.
+   */
   private static void leave(SerfNode node) {
     node.leave();
     for (SerfNode permanent : nodes) {
@@ -234,7 +236,7 @@ class FollowIT {
     daemon.awaitErr("\"p/web:65536\"").awaitErr("\"p/../web:1\"").awaitErr("\"a*b\"");
     assertThat(logged("WARN")).allMatch(line -> line.contains("node \"node12\""));
     assertThat(daemon.err()).doesNotContain("\u001b");
-    // It requests products with invalid names, which affects only itself.
+    // The hostile node subscribes to products with invalid names, which affects only that node.
     ConfDir itsOwn = conf("its-own");
     follow(hostile, itsOwn);
     itsOwn.awaitNodes("p", "good", "node12");

@@ -36,8 +36,7 @@ class HaproxyTrafficIT {
   private static final int SLOTS = 3;
 
   /**
-   * Counts the reload, and ends after the old worker, so that only the new one gets requests. Sends
-   * the signal again after some 10 s, because HAProxy can miss it soon after its start.
+   * The reload script. It counts the reload and waits for the old worker to exit, so that only the new worker gets requests. It repeats the signal after about 10 s, because HAProxy can miss a signal soon after its start.
    */
   private static final String RELOAD =
       """
@@ -124,7 +123,9 @@ class HaproxyTrafficIT {
     return Arrays.stream(apps).map(a -> "shop/web:" + a.port()).collect(Collectors.joining(","));
   }
 
-  /** Starts the agent and HAProxy with its file, and waits until no change is pending. */
+  /**
+   * Starts the daemon, then HAProxy with the generated file, and waits until no change is pending.
+   */
   private HaproxyProcess startBoth() throws IOException {
     PackagedProgram agent =
         programs.start(
@@ -149,7 +150,9 @@ class HaproxyTrafficIT {
     Path unused = Files.move(next, folder.resolve("pid"), StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /** Waits until the agent reports that the file is current and nothing is pending. */
+  /**
+   * Waits until the daemon reports that the file is current and nothing is pending.
+   */
   private void awaitRest() {
     Waiting.until(
         "nothing left to do",
@@ -160,8 +163,7 @@ class HaproxyTrafficIT {
   }
 
   /**
-   * Waits until the agent reports no pending change after this number of reloads, and checks that
-   * there were no more. The report can be one second old, while the last reload is still running.
+   * Waits until the daemon reports no pending change after this number of reloads, and checks that there were no more. The report can be one second old, while the last reload is still running.
    */
   private void awaitReloads(long count) throws IOException {
     Waiting.until(
@@ -220,7 +222,7 @@ class HaproxyTrafficIT {
       nodes.get(3).deleteTag("down");
       awaitAsked(third);
 
-      // One node leaves while it answers a request. With four nodes, gossip reaches all at once.
+      // One node leaves while it is serving a request. With four nodes, gossip reaches all of them at once.
       Runnable held = first.holdOne();
       nodes.get(1).leave();
       socket.await(WEB, first, "drain");
@@ -265,7 +267,7 @@ class HaproxyTrafficIT {
       }
       awaitReloads(before + 1);
 
-      // Another service.
+      // A new service appears.
       WebApp api = app(nodes.get(3));
       nodes.get(3).setTag("svc", services(third) + ",shop/api:" + api.port());
       socket.awaitInUse("shop_api", api);
@@ -299,7 +301,7 @@ class HaproxyTrafficIT {
     awaitRest();
     long before = reloads();
 
-    // By mistake with an old file.
+    // HAProxy is restarted with an outdated file by mistake.
     byte[] newer = Files.readAllBytes(file);
     haproxy.kill();
     Path outdated = Files.write(folder.resolve("older.cfg"), older);
@@ -313,7 +315,7 @@ class HaproxyTrafficIT {
     }
     assertThat(Files.readAllBytes(file)).isEqualTo(newer);
 
-    // Then with the right one, which includes the changes made meanwhile.
+    // HAProxy is then restarted with the current file, which includes the changes made in the meantime.
     nodes.get(1).setTag("shop.web.weight", "11");
     Waiting.until("the new file", () -> assertThat(file).content().contains("weight 11"));
     haproxy.restart();

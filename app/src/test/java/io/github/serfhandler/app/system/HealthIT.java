@@ -35,7 +35,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks services of a node, whose states reach the files of another one. */
+/**
+ * Tests that the health check results of one node reach the files of another.
+ */
 @Timeout(600)
 class HealthIT {
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
@@ -118,7 +120,9 @@ class HealthIT {
         .orElse("");
   }
 
-  /** Returns how often the tags of a member have changed, as the other agent saw it. */
+  /**
+   * Returns the number of tag updates that the second Serf agent has seen.
+   */
   private long changes() {
     return second.log().lines().filter(line -> line.contains("EventMemberUpdate")).count();
   }
@@ -145,7 +149,7 @@ class HealthIT {
     Waiting.until("the tag", () -> assertThat(tag("down")).isEmpty());
     Waiting.until("the last change", () -> assertThat(changes()).isEqualTo(3));
 
-    // SIGKILL, and another process that continues.
+    // After SIGKILL, a new daemon takes over.
     agent.signal("KILL");
     assertThat(agent.status()).isEqualTo(128 + 9);
     assertThat(checks()).contains("unknown", "was passing", "no serf-handler agent runs");
@@ -153,7 +157,7 @@ class HealthIT {
     Waiting.until("its state", () -> assertThat(checks()).doesNotContain("unknown"));
     assertThat(changes()).isEqualTo(3);
 
-    // The Serf agent forgets the tags.
+    // A restarted Serf agent loses its tags.
     first.restart();
     first.join(second);
     Waiting.until("the service", () -> assertThat(tag("svc")).isEqualTo("svc = shop/web:" + port));
@@ -162,7 +166,7 @@ class HealthIT {
 
   @Test
   void otherNodesShowWhyAServiceIsDown() throws Exception {
-    SerfNode bare = // Without serf-handler.
+    SerfNode bare = // This node runs only Serf.
         serf.start(SerfOptions.named("a3").withTag("svc", "shop/db:1").withTag("down", "shop/db"));
     bare.join(second);
     web.stop(0);
@@ -181,7 +185,7 @@ class HealthIT {
     Waiting.until(
         "its state",
         () -> assertThat(checks()).containsPattern("shop/jobs:9 +drained .* drained since 2"));
-    // The command asks the nodes only for a second.
+    // Retried because the command waits only a second for responses.
     Waiting.until(
         "the reasons in the list",
         () ->
@@ -190,7 +194,7 @@ class HealthIT {
                 .containsPattern("jobs +a1 .* down +drained since 2.*Z: by .+\n")
                 .containsPattern(
                     "db +a3 .* down +no answer from a3; see \"serf-handler checks\" there\n"));
-    Waiting.until( // Gossip can lose its question.
+    Waiting.until( // Retried because gossip can lose the query.
         "the reason of one",
         () -> {
           Run why =
@@ -218,7 +222,9 @@ class HealthIT {
                     "(?s)drained for more than a day: shop/jobs.*since 2001-\\S+: by "));
   }
 
-  /** A writer must find the primary, also among instances whose node has died. */
+  /**
+   * A database client that writes must find the primary, even among instances whose node has died.
+   */
   @Test
   void eachInstanceHasItsOwnTags() throws Exception {
     String rule =
@@ -412,7 +418,7 @@ class HealthIT {
     assertThat(agent.logged("WARN")).isEmpty();
     assertThat(changes()).isEqualTo(changes);
 
-    // Without the agent, the command keeps the announced services.
+    // Without a running daemon, the command keeps the announced services.
     String services = tag("svc");
     assertThat(run("drain", "s3").status()).isZero();
     assertThat(tag("down")).isEqualTo("down = shop/s3:3");

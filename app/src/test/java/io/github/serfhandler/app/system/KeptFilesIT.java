@@ -37,7 +37,9 @@ class KeptFilesIT {
   private final SerfNode node = nodes.get(0);
   private RenderFolder folder = new RenderFolder(Path.of(""));
 
-  /** Its event handler is a script written by the test that uses it. */
+  /**
+   * Starts a Serf agent whose event handler runs a script that individual tests write.
+   */
   @BeforeAll
   static void startAgent() {
     String handler = "/bin/sh -c '[ ! -f \"$0\" ] || . \"$0\"' " + shared.resolve("run");
@@ -162,7 +164,7 @@ class KeptFilesIT {
     }
     awaitText("out.txt", "p/web \n");
     awaitReloads(3);
-    // A command writes its log last; then the folder can be deleted.
+    // The command writes its log last, so after that the folder can be deleted.
     Waiting.until(
         "the log",
         () ->
@@ -181,7 +183,9 @@ class KeptFilesIT {
     assertThat(folder.conf().folder()).doesNotExist();
   }
 
-  /** The template can belong to an application, and discovery is for all of the machine. */
+  /**
+   * The template may belong to a single application, whereas the whole machine depends on service discovery.
+   */
   @Test
   void theAgentGoesOnWithoutABrokenTemplate() {
     folder.write("in.peb", "fine\n{{ broken\n");

@@ -32,10 +32,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests a cluster that is too large for the heap. */
 @Timeout(600)
 class MemoryIT {
-  /** The maximum number of keys with the heap of the launcher. */
+  /**
+   * The maximum number of keys with the launcher's default heap.
+   */
   private static final int KEYS = 10_000;
 
-  /** The only way to override the heap size of the command line. Java prints that it used it. */
+  /**
+   * The only way to override the heap size on the command line. Java prints a notice when it uses this variable.
+   */
   private static final Map<String, String> SMALL = Map.of("_JAVA_OPTIONS", "-Xmx10m");
 
   private static final String REMEDY = "out of memory: .*; set SERF_HANDLER_HEAP=\\d+m .*";
@@ -93,7 +97,9 @@ class MemoryIT {
     assertFixShown(program);
   }
 
-  /** With everything on that keeps something for each key, and the heap of the launcher. */
+  /**
+   * Runs with the launcher's default heap and with every feature enabled that keeps state per key.
+   */
   @Test
   void anAgentCarriesTheMaximumNumberOfKeys() throws Exception {
     agent.members(members(3));
@@ -104,7 +110,7 @@ class MemoryIT {
     UpdateResult unused =
         new ConfigStore(conf.folder(), files, Clock.systemUTC(), 1, notice -> {})
             .apply(Update.of(new Key("p", name + 0), 1, JsonObject.EMPTY), "test");
-    // The store would wait for the disk twice for each key.
+    // Copy the files directly, because the store would sync to disk twice for each key.
     for (int i = 0; i < KEYS; i++) {
       Files.writeString(followed.resolve(name + i + ".json"), "{}");
       if (i > 0) {

@@ -80,7 +80,9 @@ class NginxFollowsIT {
     return made;
   }
 
-  /** Starts the agent, and nginx as soon as the agent has written its file. */
+  /**
+   * Starts the daemon, and then nginx as soon as the daemon has written its file.
+   */
   private PackagedProgram startBoth(RenderFolder made, String file) {
     PackagedProgram agent =
         programs.start(
@@ -139,7 +141,7 @@ class NginxFollowsIT {
     nodes.get(1).deleteTag("down");
     awaitAnswer(apps.get(1).place());
 
-    // Differs only in case for nginx; must not replace the other service.
+    // This name differs only in case, which nginx ignores. It must not replace the other service.
     nodes.get(1).setTag("svc", "shop/WEB:" + apps.get(1).port());
     Waiting.until(
         "an upstream of its own",

@@ -26,7 +26,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sends SIGHUP to resident commands. */
+/**
+ * Tests how long-running commands handle SIGHUP.
+ */
 @Timeout(600)
 class ReloadIT {
   private static final String RELOADED = "settings reloaded (SIGHUP); ";
@@ -163,7 +165,7 @@ class ReloadIT {
     agent.restart();
     conf.awaitStatus("state", "agent-away");
     Files.writeString(key, "second");
-    // It may have found the new key itself a moment before.
+    // The daemon may have found the new key by itself a moment earlier.
     program.signal("HUP").awaitErr("; changed: rpc.auth\n");
     conf.awaitStatus("state", "following");
     Waiting.until(
@@ -173,7 +175,9 @@ class ReloadIT {
     assertThat(program.err()).doesNotContain("second");
   }
 
-  /** Nobody reloads serf-handler after a change of Serf's key and the restart of Serf. */
+  /**
+   * Operators do not reload serf-handler after they change Serf's key and restart Serf.
+   */
   @Test
   void takesTheNewKeyOfTheAgentByItself() throws IOException {
     Path key = Files.writeString(temp.resolve("key"), "first");
@@ -202,7 +206,7 @@ class ReloadIT {
     program.signal("HUP").awaitErr("the new settings wait for running handlers and reloads");
     pushed += agent.push(user(3));
     program.signal("HUP").signal("HUP");
-    // Another node must not wait for this one's script.
+    // A query from another node must not wait for this node's script.
     pushed += agent.push(Records.query(1, 1, "members_failed", new byte[0]));
     assertThat(agent.awaitRequest("respond", 1).field("ID")).isEqualTo(1L);
     assertThat(out).doesNotExist();

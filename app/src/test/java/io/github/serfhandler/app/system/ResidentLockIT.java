@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Only one resident {@code agent} can use a configuration directory. */
+/**
+ * Tests that only one daemon can use a configuration directory.
+ */
 @Timeout(600)
 class ResidentLockIT {
   @RegisterExtension final Programs programs = new Programs();
@@ -51,10 +53,12 @@ class ResidentLockIT {
     return program;
   }
 
-  /** For example a clean-up of the disk, or of a container's volume. */
+  /**
+   * A disk cleanup, for example, may remove the directory or a container's volume.
+   */
   @Test
   void isFoundAgainAfterItsDirectoryWasRemoved() throws Exception {
-    // As with systemd, it is its working directory, too.
+    // As under systemd, the configuration directory is also the working directory.
     Path folder = Files.createDirectory(conf().folder());
     Path cwd = temp.resolve("cwd");
     PackagedProgram resident =
@@ -66,7 +70,7 @@ class ResidentLockIT {
             "--script=member-join=pwd >" + cwd);
     Waiting.until("the first script", () -> assertThat(cwd).content().isNotEmpty());
     Files.delete(cwd);
-    // Moved first: the agent puts files back while rm still removes others, and rm then fails.
+    // Move the directory first. Otherwise the daemon would recreate files while rm is removing others, and rm would fail.
     Path removed = Files.move(folder, temp.resolve("removed"));
     assertThat(new ProcessBuilder("rm", "-r", removed.toString()).start().waitFor()).isZero();
     Path lock = conf().file(".serf-handler/agent.lock");
@@ -74,7 +78,8 @@ class ResidentLockIT {
     start("agent").awaitErr("is used by another serf-handler agent");
     Path file = conf().file("services.json");
     Waiting.until("the files are back", () -> assertThat(file).content().contains("node1"));
-    Path status = conf().file(".serf-handler/status.json"); // Nothing in it has changed.
+    // The status file must be recreated although its content has not changed.
+    Path status = conf().file(".serf-handler/status.json");
     Waiting.until("the state is back", () -> assertThat(status).exists());
     agent.members(FakeMember.named("node1"), FakeMember.named("node2"));
     Waiting.until("a script there", () -> assertThat(cwd).hasContent(folder.toString()));

@@ -38,7 +38,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class RollingConfigIT {
-  /** Answers with its address once it has read a configuration with a port; else it ends. */
+  /**
+   * An application that responds with its own address. It exits at startup unless its configuration has a numeric {@code limit}.
+   */
   private static final String APP =
       """
       import http.server, json, signal, sys, threading
@@ -63,7 +65,9 @@ class RollingConfigIT {
       server.server_close()
       """;
 
-  /** Does what a unit of systemd with drain and undrain does: see deploy-without-downtime.md. */
+  /**
+   * A script equivalent to restarting a systemd unit with drain and undrain; see deploy-without-downtime.md.
+   */
   private static final String RESTART =
       """
       cd FOLDER
@@ -110,7 +114,8 @@ class RollingConfigIT {
                 .mapToObj(
                     i ->
                         SerfOptions.named(i == 0 ? "lb" : "web" + i)
-                            .withProfile("lan") // With "local", a busy node soon counts as silent.
+                            // With the "local" profile, a busy node would soon be treated as unresponsive.
+                            .withProfile("lan")
                             .withTag("products", "shop"))
                 .toList());
     lb = all.get(0);

@@ -23,8 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Restarts the instances of a service one after the other behind a real HAProxy, as {@code
- * docs/how-to/a-whole-example.md} says, while clients send requests all the time.
+ * Restarts the instances of a service one at a time behind a real HAProxy, as described in {@code docs/how-to/a-whole-example.md}, while clients continuously send requests.
  */
 @Timeout(600)
 class RollingRestartIT {
@@ -46,7 +45,9 @@ class RollingRestartIT {
     return SerfOptions.named(name).withProfile("lan");
   }
 
-  /** Runs a command of the unit on the page as a node of the cluster. */
+  /**
+   * Runs a command of the documented systemd unit on a node.
+   */
   private void run(SerfNode node, String setting) throws IOException {
     String page = Files.readString(PAGE);
     String start = setting + "=+serf-handler ";
@@ -65,7 +66,9 @@ class RollingRestartIT {
     assertThat(program.status()).as(program.toString()).isZero();
   }
 
-  /** Returns settings of the page, without what belongs to the machine: ports, /etc and systemd. */
+  /**
+   * Returns a block of the documented settings, without the parts that depend on the machine: ports, /etc and systemd.
+   */
   private String settings(int number) throws IOException {
     return MarkdownBlocks.of(Files.readString(PAGE), "yaml")
         .get(number)
@@ -74,7 +77,9 @@ class RollingRestartIT {
         .replaceAll("reload: .*", "reload: [\"true\"]");
   }
 
-  /** Runs serf-handler on a node, as the page says. The others only have a Serf agent. */
+  /**
+   * Runs serf-handler on a node with the documented settings. The other instances have only a Serf agent.
+   */
   private void announceWithCheck(SerfNode node, WebApp app) throws IOException {
     String services =
         settings(0)
@@ -138,7 +143,7 @@ class RollingRestartIT {
       String conf = "--conf-dir=" + folder.resolve("lb");
       Run published = Run.of("config", "set", "shop", "db", "host=10.0.0.8", rpc, conf);
       assertThat(published.status()).as(published.toString()).isZero();
-      // The agent may not have reached HAProxy before, and then names this as a problem.
+      // The daemon may not have reached HAProxy yet, which it reports as a problem.
       run(nodes.get(1), "ExecStop");
       run(nodes.get(1), "ExecStartPost");
       Waiting.until(
@@ -155,7 +160,8 @@ class RollingRestartIT {
           SerfNode node = nodes.get(i + 1);
           run(node, "ExecStop");
           assertThat(socket.servers("shop_web")).containsEntry(apps.get(i).place(), "maint");
-          socket.awaitIdle("shop_web", apps.get(i)); // The restart would cut off an answer.
+          // Restarting any earlier would cut off a response.
+          socket.awaitIdle("shop_web", apps.get(i));
           apps.set(i, apps.get(i).restart());
           run(node, "ExecStartPost");
           traffic.awaitMore(100);
@@ -165,7 +171,7 @@ class RollingRestartIT {
       }
       assertThat(traffic.failures()).isEmpty();
       assertThat(haproxy.loads()).isEqualTo(loads);
-      assertThat(status.out()).isEqualTo("[]\n"); // Nothing was wrong at any time.
+      assertThat(status.out()).isEqualTo("[]\n"); // No problem was reported at any time.
     }
   }
 }

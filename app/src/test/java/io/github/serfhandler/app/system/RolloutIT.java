@@ -24,18 +24,23 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What people and nodes may do while a version goes from node to node, in a fleet that accepts only
- * signed configuration. Each test has a key of its own.
+ * Tests what users and nodes may do during a rolling update, in a cluster that accepts only signed configuration. Each test uses its own key.
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class RolloutIT {
-  /** A proof that does not end before the test does. */
+  /**
+   * A soak time that outlasts the test.
+   */
   private static final String LONG = "--soak=1h";
 
-  /** No node is late, however busy the machine is. */
+  /**
+   * A timeout that no node exceeds, however busy the machine is.
+   */
   private static final String PATIENT = "--timeout=1h";
 
-  /** One that leaves time for something in the middle. */
+  /**
+   * A soak time that leaves room for the test to act during the rolling update.
+   */
   private static final String SHORT = "--soak=5s";
 
   @RegisterExtension static final SerfCluster SERF = SerfCluster.create();
@@ -78,7 +83,9 @@ class RolloutIT {
     return config(by, "publish p " + key, more.toArray(new String[0]));
   }
 
-  /** It needs a process of its own, because it handles signals. */
+  /**
+   * Starts a rolling update in a separate process, because the command installs signal handlers.
+   */
   private static PackagedProgram publishInTurns(
       SerfNode by, String key, String content, String soak) throws IOException {
     return PROGRAMS.start(publish(by, key, content, "--rolling", soak, PATIENT));
@@ -98,7 +105,9 @@ class RolloutIT {
     assertThat(run.status()).as(run.toString()).isZero();
   }
 
-  /** Publishes the first version, and starts to give the nodes the next one. */
+  /**
+   * Publishes the first version, and starts a rolling update to the next one.
+   */
   private static PackagedProgram startRollout(String key, String soak) throws IOException {
     publishFirst(key);
     PackagedProgram rollout = publishInTurns(nodes.get(0), key, "new", soak);
@@ -133,10 +142,12 @@ class RolloutIT {
     }
   }
 
-  /** Waits until all nodes have a published version, and nobody tries another. */
+  /**
+   * Waits until all nodes have a published version and none has a staged version.
+   */
   private static void awaitEnd(String key, String content) {
     awaitEverywhere(key, content);
-    // Gossip can lose the question on its way to a node.
+    // Retried because gossip can lose the query to a node.
     Waiting.until("all the same", () -> done(config(nodes.get(0), "status p " + key)));
   }
 
@@ -201,7 +212,8 @@ class RolloutIT {
     older.join(nodes.get(0));
     PackagedProgram rollout = startRollout("older", "--soak=1s");
     String version = "\"new\"},\"k\":\"older\"";
-    Awaitility.await("the version") // After all turns, however long they take.
+    // The version is sent after all batches, however long they take.
+    Awaitility.await("the version")
         .forever()
         .until(
             () ->

@@ -74,7 +74,7 @@ class RootBesideServiceIT {
                 SerfOptions.named("b").withProfile("local").withTag("products", "p")));
     Path there = Files.createDirectory(conf(nodes.get(1)).resolve("p")).resolve("db.json");
     Files.setAttribute(there.getParent(), "unix:uid", SERVICE);
-    // A backup that root has made, which was never published.
+    // A backup file created by root, which was never published.
     Path backup = Files.createFile(there.resolveSibling("db-old.json"));
     Files.setPosixFilePermissions(backup, PosixFilePermissions.fromString("rw-------"));
     List<PackagedProgram> agents = new ArrayList<>();
@@ -95,7 +95,7 @@ class RootBesideServiceIT {
     for (SerfNode node : nodes) {
       Waiting.until("the files", () -> assertThat(conf(node).resolve("services.json")).exists());
     }
-    // Without it, the command cannot publish a long value.
+    // The command cannot publish a large value until the node announces its peer port.
     Waiting.until("the tag", () -> assertThat(a.cli(List.of("info"))).contains("config_peer = "));
     Path content = Files.writeString(temp.resolve("c"), "{\"text\": \"" + "x".repeat(5000) + "\"}");
     PackagedProgram published =
@@ -112,7 +112,7 @@ class RootBesideServiceIT {
     Waiting.until("the file of the other node", () -> assertThat(there).exists());
     assertThat(Files.getAttribute(conf(a).resolve("p/db.json"), "unix:uid")).isEqualTo(SERVICE);
 
-    // As an older version left the record: a new file, not only another owner.
+    // Recreate the history file as an older release left it: as a new file owned by root, not just with a changed owner.
     Path record = conf(a).resolve(".serf-handler/config/p/db.record");
     Path ofRoot = Files.copy(record, temp.resolve("record"));
     Files.move(ofRoot, record, StandardCopyOption.REPLACE_EXISTING);
@@ -126,7 +126,7 @@ class RootBesideServiceIT {
           assertThat(status.err()).contains("chown -R --reference=");
         });
     agents.get(0).awaitErr("as root, run: chown -R --reference=" + conf(a));
-    // Clients take a 404 for a deleted key.
+    // The API must report an error, because clients treat a 404 as a deleted key.
     for (String path : List.of("p/db", "p/?recurse", "?keys")) {
       awaitAnswer(a, path, "cannot read p");
     }

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Stops {@code agent} while scripts run: its own, and those of the Serf agent. */
+/**
+ * Stops {@code agent} while scripts are running, both its own and those of the Serf agent.
+ */
 @Timeout(600)
 class StopIT {
   private static final String WAITING = "waiting up to 60 s for running handlers and reloads";
@@ -60,7 +62,9 @@ class StopIT {
     return programs.start(args);
   }
 
-  /** Starts an agent with a script that runs until there is a file. */
+  /**
+   * Starts a daemon with a script that runs until the file {@code go} exists.
+   */
   private PackagedProgram startBusy(Path go, String... more) {
     String[] args = new String[more.length + 1];
     args[0] = "--script=user:slow=while [ ! -e " + go + " ]; do sleep 0.05; done";
@@ -133,7 +137,7 @@ class StopIT {
         "the end",
         () -> {
           if (program.isRunning()) {
-            program.signal("TERM"); // Counts from the second second on.
+            program.signal("TERM"); // A repeated signal is ignored during the first second.
           }
           assertThat(program.isRunning()).isFalse();
         });
@@ -145,9 +149,7 @@ class StopIT {
   }
 
   /**
-   * As {@code systemctl restart serf-handler} after a change of its own settings: it waits for the
-   * end of the service. If that waited for it, too, and repeated it at the next start, the service
-   * would restart for ever.
+   * Simulates a rule that runs {@code systemctl restart serf-handler} after the service's own settings change. That command waits for the service to stop. If the service also waited for the command, and ran it again at the next start, it would restart forever.
    */
   @Test
   void aCommandThatRestartsTheServiceRunsOnce() throws Exception {
@@ -195,7 +197,9 @@ class StopIT {
     assertThat(program.status()).as(program.toString()).isZero();
   }
 
-  /** The agent fills the event streams before or after its scripts run, which differs each time. */
+  /**
+   * The Serf agent writes to the event streams either before or after it runs its scripts, and the order varies between runs.
+   */
   @Test
   void theSerfAgentSurvivesWhileItsScriptRuns() {
     for (int i = 0; i < 3; i++) {

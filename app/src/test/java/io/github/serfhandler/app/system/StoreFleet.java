@@ -32,7 +32,9 @@ public final class StoreFleet {
   private List<SerfNode> nodes = List.of();
   private int views;
 
-  /** Uses these options of {@code agent}; {@code HOST} is replaced by the node's address. */
+  /**
+   * Creates a cluster whose daemons get these {@code agent} options. {@code HOST} is replaced by the node's address.
+   */
   public StoreFleet(SerfCluster serf, Programs programs, Path temp, String... options) {
     this.serf = serf;
     this.programs = programs;

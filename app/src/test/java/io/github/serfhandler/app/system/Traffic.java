@@ -47,7 +47,9 @@ final class Traffic implements AutoCloseable {
     return traffic;
   }
 
-  /** Sends one request over a new connection and returns the body of a successful answer. */
+  /**
+   * Sends one request over a new connection and returns the body of a successful response.
+   */
   static String get(int port, String path) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout(READ_MILLIS);
@@ -63,7 +65,9 @@ final class Traffic implements AutoCloseable {
     }
   }
 
-  /** Sends one request; errors are retried by the caller. */
+  /**
+   * Sends one request, and throws an unchecked exception on failure so that the caller can retry.
+   */
   static String ask(int port, String path) {
     try {
       return get(port, path);
@@ -84,7 +88,9 @@ final class Traffic implements AutoCloseable {
     }
   }
 
-  /** Waits until this number of further requests has been answered. */
+  /**
+   * Waits until {@code count} more responses have arrived.
+   */
   void awaitMore(int count) {
     long goal = answered.get() + count;
     Waiting.until(count + " answers", () -> assertThat(answered.get()).isGreaterThan(goal));
@@ -95,7 +101,9 @@ final class Traffic implements AutoCloseable {
     return List.copyOf(failures);
   }
 
-  /** Stops the clients and waits for the last answers. */
+  /**
+   * Stops the clients and waits for the last responses.
+   */
   void stop() throws InterruptedException {
     clients.shutdown();
     assertThat(clients.awaitTermination(2L * READ_MILLIS, TimeUnit.MILLISECONDS)).isTrue();

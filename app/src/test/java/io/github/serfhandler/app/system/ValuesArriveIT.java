@@ -27,7 +27,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sends random values by each way and compares what arrives, the digits of numbers too. */
+/**
+ * Publishes random values through every transport and checks that they arrive unchanged, including the digits of numbers.
+ */
 @Timeout(600)
 class ValuesArriveIT {
   private static final String[] NUMBERS = {
@@ -70,7 +72,9 @@ class ValuesArriveIT {
   private final Map<String, String> expected = new TreeMap<>();
   private String secretOption = "";
 
-  /** Creates the value of a key, with about so many bytes. */
+  /**
+   * Creates and records a random value of about {@code bytes} bytes for a key.
+   */
   private String value(String key, int bytes) {
     Map<String, JsonValue> members = new LinkedHashMap<>();
     String value = "{}";
@@ -94,7 +98,9 @@ class ValuesArriveIT {
     return JsonValue.of(TEXTS[random.nextInt(TEXTS.length)]);
   }
 
-  /** Writes each member on a line, as people write YAML. */
+  /**
+   * Converts a JSON object to YAML with one field per line.
+   */
   private static String yaml(String json) {
     StringBuilder lines = new StringBuilder();
     ((JsonObject) JsonValue.parse(json))
@@ -138,7 +144,7 @@ class ValuesArriveIT {
     Path tree = Files.createDirectories(temp.resolve("tree/p"));
     Files.writeString(tree.resolve("json.json"), value("json", 2000));
     Files.writeString(tree.resolve("yaml.yml"), yaml(value("yaml", 2000)));
-    // Without it, the command cannot publish a long value.
+    // The command cannot publish a large value until the node announces its peer port.
     Waiting.until("the tag", () -> assertThat(node.cli(List.of("info"))).contains("config_peer"));
     try (EtcdNode etcd = EtcdNode.start(Files.createDirectory(temp.resolve("etcd")))) {
       etcd.put("/p/etcd", value("etcd", 1000));

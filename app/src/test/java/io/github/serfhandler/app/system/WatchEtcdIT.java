@@ -30,7 +30,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests nodes that follow a real etcd. */
+/**
+ * Tests nodes that sync from a real etcd.
+ */
 @Timeout(600)
 class WatchEtcdIT {
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
@@ -148,7 +150,7 @@ class WatchEtcdIT {
     PackagedProgram watcher =
         many.watch(coordinator, args).awaitErr(keys + " keys, " + keys + " changed");
     many.awaitContents(expected);
-    // Digests, not one event for each key.
+    // The keys are spread by digests, not by one event per key.
     assertThat(eventTime(nodes.get(0)) - eventsBefore).isLessThan(200);
 
     // A second listing finds no change.

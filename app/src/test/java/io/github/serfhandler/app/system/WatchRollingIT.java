@@ -23,10 +23,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two nodes, of which one follows a directory and brings its changes from node to node. */
+/**
+ * Tests two nodes, one of which watches a directory and publishes its changes as rolling updates.
+ */
 @Timeout(600)
 class WatchRollingIT {
-  /** The program that each node runs after a change does not accept a bad value. */
+  /**
+   * Settings with a rule whose command, run on each node after a change, fails for a bad value.
+   */
   private static final String SETTINGS =
       """
       config:
@@ -37,7 +41,9 @@ class WatchRollingIT {
             quiet: 10ms
       """;
 
-  /** Any version but the first: if both nodes begin at once, one gives up, and takes a number. */
+  /**
+   * Matches any version but the first. If both nodes start a rolling update at once, one of them gives up, which uses up a version number.
+   */
   private static final String NEXT = "shop/db version [2-9]";
 
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
@@ -101,7 +107,9 @@ class WatchRollingIT {
     }
   }
 
-  /** Returns how often each node has changed. */
+  /**
+   * Returns how many times the rule's command has run on each node.
+   */
   private List<Integer> runs() throws IOException {
     List<Integer> runs = new ArrayList<>();
     for (SerfNode node : nodes) {
@@ -163,7 +171,9 @@ class WatchRollingIT {
     again.awaitErr("is published");
   }
 
-  /** Returns the number of the node that leads the other one; -1 before the turn of that. */
+  /**
+   * Returns the index of the node that coordinates the rolling update, or -1 until the other node has staged the version.
+   */
   private static int leader(List<PackagedProgram> followers) {
     for (int i = 0; i < 2; i++) {
       String taken = NEXT + " is in use here before it is published, .* from web" + (i + 1);
@@ -181,7 +191,7 @@ class WatchRollingIT {
     awaitEverywhere("\"n\": 1");
 
     write("{\"n\": 2}");
-    // One that has not had a turn waits for two minutes, as the leader could only be slow.
+    // A node whose batch has not started would wait two minutes before taking over, because the coordinator may just be slow.
     Waiting.until(
         "the turn of the node that does not lead",
         () -> assertThat(leader(followers)).isNotNegative());

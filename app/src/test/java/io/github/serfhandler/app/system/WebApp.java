@@ -53,7 +53,9 @@ final class WebApp implements AutoCloseable {
     return server.getAddress().getPort();
   }
 
-  /** Returns its answer, which load balancers use as its name: {@code ADDR:PORT}. */
+  /**
+   * Returns {@code ADDR:PORT}, which is both the server's response body and its name in load balancers.
+   */
   String place() {
     return server.getAddress().getAddress().getHostAddress() + ":" + port();
   }

@@ -20,15 +20,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A node whose files an earlier version has written, see {@code compat/make-data}, beside a fake
- * Serf agent. The files are moved to another folder and another loopback address. Confined to the
- * test's thread.
+ * A node with files written by an earlier release (see {@code compat/make-data}) and a fake Serf agent. The files are adapted to another folder and another loopback address. Confined to the test's thread.
  */
 final class OldNode implements AutoCloseable {
   private static final Path DATA = Path.of("..", "compat", "data").toAbsolutePath().normalize();
   private static final String OLD_FOLDER = "/tmp/serf-handler-data";
 
-  /** Milliseconds since 1970, in the state of the mass-loss guard. */
+  /**
+   * Matches the timestamps (milliseconds since 1970) in the state of the mass-loss guard.
+   */
   private static final String TIMES = "\\b1[0-9]{12}\\b";
 
   private final FakeAgent serf = FakeAgent.start();
@@ -38,11 +38,9 @@ final class OldNode implements AutoCloseable {
   private final List<Path> putAsideBefore;
 
   /**
-   * Unpacks the data of a version.
-   *
-   * @param version the name of an archive, without its ending
-   * @param name the node: {@code n1}; {@code s1}, where configuration is signed; or, since {@code
-   *     fourth}, {@code r1} or {@code r3}, which have the records of other nodes
+   * Unpacks the data of a release.
+   * @param version the name of an archive, without its extension
+   * @param name the node: {@code n1}; {@code s1}, where configuration is signed; or, since {@code fourth}, {@code r1} or {@code r3}, which have the service records of other nodes
    */
   OldNode(Programs programs, Path temp, String version, String name) throws IOException {
     this.programs = programs;
@@ -65,8 +63,9 @@ final class OldNode implements AutoCloseable {
       if (file.toString().endsWith(".yml")) {
         text = text.replaceAll("127[.]0[.]0[.][0-9]+:", serf.address().getHostString() + ":");
       } else if (file.endsWith("guard")) {
-        text = text.replaceAll(TIMES, now); // It keeps instances for a day.
-      } else if (file.endsWith("checks.json")) { // After a reboot, no announced state would count.
+        text = text.replaceAll(TIMES, now); // The guard keeps instances for only a day.
+      // Use the current boot ID, because announced states are discarded after a reboot.
+      } else if (file.endsWith("checks.json")) {
         text = text.replaceAll("(?<=\"boot\": \")[^\"]*", boot);
       }
       if (!text.equals(old)) {
@@ -76,7 +75,9 @@ final class OldNode implements AutoCloseable {
     serf.members(members(folder.resolve("expected/" + name + "-members.json"), name));
   }
 
-  /** The names of the second format have the path of the file that has to be reloaded. */
+  /**
+   * Returns the name of the reload marker in the second format, which depends on the path of the file to reload.
+   */
   private static String reloadMarker(String folder) {
     return "reload-files-" + Integer.toHexString((folder + "/web.txt").hashCode());
   }
@@ -118,7 +119,9 @@ final class OldNode implements AutoCloseable {
     return "--config=" + folder.resolve(name + ".yml");
   }
 
-  /** Starts the agent and waits until it receives user events. */
+  /**
+   * Starts the daemon and waits until it receives user events.
+   */
   PackagedProgram startAgent() {
     PackagedProgram agent =
         programs.start(child -> child.directory(folder.toFile()), "agent", settings());
@@ -126,7 +129,9 @@ final class OldNode implements AutoCloseable {
     return agent;
   }
 
-  /** Returns the damaged and foreign files that were put aside since the start. */
+  /**
+   * Returns the damaged and foreign files that have been moved aside since the data was unpacked.
+   */
   List<Path> putAside() {
     List<Path> files = new ArrayList<>(allPutAside());
     files.removeAll(putAsideBefore);

@@ -26,7 +26,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Compares what users type with the list of all that ever worked, see {@link SurfaceList}. */
+/**
+ * Compares the names that users can type with the list of all names that were ever accepted, see {@link SurfaceList}.
+ */
 class SurfaceTest {
   private final Set<String> today = new TreeSet<>();
 
@@ -61,7 +63,8 @@ class SurfaceTest {
   private void addSetting(String name, JsonObject schema) {
     today.add("setting " + name);
     elements(schema, "enum").stream()
-        .filter(word -> word instanceof JsonText) // Not true and false, which are on and off.
+        // Skip true and false, which are aliases of on and off.
+        .filter(word -> word instanceof JsonText)
         .forEach(word -> today.add("setting " + name + ": " + word.asText()));
     elements(schema, "anyOf").forEach(one -> addSetting(name, one.asObject()));
     schema.member("items").ifPresent(type -> addSetting(name, type.asObject()));
@@ -103,7 +106,8 @@ class SurfaceTest {
 
   @Test
   void keepsNamesInTemplates() throws IOException {
-    Path page = Path.of("..", "docs/reference/templates.md"); // A test keeps it complete.
+    // Another test ensures that this page is complete.
+    Path page = Path.of("..", "docs/reference/templates.md");
     addMatches(page, "(?m)^- `([a-z]+)[(`]", "template ");
     SurfaceList.assertKept(Set.of("template"), today);
   }

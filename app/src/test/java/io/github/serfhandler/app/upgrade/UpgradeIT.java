@@ -21,14 +21,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Opens what earlier versions have stored on their nodes. Nothing may be lost, put aside or
- * reported as damaged. Each released state has its data here, see {@code compat/make-data}.
+ * Opens the data that earlier releases stored on their nodes. Nothing may be lost, moved aside or reported as damaged. There is data for every release, see {@code compat/make-data}.
  */
 @Timeout(600)
 class UpgradeIT {
   /**
-   * Warnings about edited or missing files, a version whose publisher has gone and, because the
-   * data was moved, about addresses and services that do not run.
+   * The expected warnings: about edited or missing files, about a staged version whose publisher has exited and, because the data was moved, about addresses and services that are not running.
    */
   private static final String EXPECTED =
       ".*(shop/(edited|broken|missing|unmanaged).json|shop/limits version 2 is not in use|etcd http|other nodes cannot reach the peer port|reaches 0 of).*";
@@ -75,14 +73,15 @@ class UpgradeIT {
       String key = "--signing-key=" + signed.beside("ops.key");
       String unused = signed.run("config", "publish", "shop", "gone", content.toString(), key);
       awaitText(signed.file("shop/gone.json"), "\"_version\": 3");
-      if (hasTrial) { // Whoever published it has ended.
+      if (hasTrial) { // The staged version is rolled back because its publisher has exited.
         awaitText(signed.file("shop/limits.json"), "\"x\": 1");
       }
       assertNothingWasReported(signedAgent, signed);
 
       awaitText(node.beside("reloaded"), "reloaded");
       Waiting.until("the deletion", () -> assertThat(node.file("shop/t1.json")).doesNotExist());
-      assertThat(node.file("shop/fromEtcd.json")).exists(); // etcd does not answer.
+      // The key is kept while etcd is unavailable.
+      assertThat(node.file("shop/fromEtcd.json")).exists();
       assertThat(node.file("shop/edited.json")).content().contains("77");
       assertThat(node.file("shop/unmanaged.json")).exists();
       assertFilesAreTheSame(node);
@@ -100,7 +99,9 @@ class UpgradeIT {
     }
   }
 
-  /** The other nodes do not run, so the stored records are the only source of most services. */
+  /**
+   * The other nodes are not running, so most services are known only from the stored service records.
+   */
   @ParameterizedTest
   @ValueSource(strings = "fourth")
   void keepsRecordsAndCheckStates(String version) throws IOException {
@@ -156,7 +157,9 @@ class UpgradeIT {
     }
   }
 
-  /** Starts the agent and waits until it has replaced the services and checks of the old one. */
+  /**
+   * Starts the daemon and waits until it has replaced the services and checks that the old daemon wrote.
+   */
   private static PackagedProgram restart(OldNode node) throws IOException {
     Path checks = node.file(".serf-handler/checks.json");
     assertThat(checks).content().contains("\"stopped\"");
@@ -197,8 +200,7 @@ class UpgradeIT {
   }
 
   /**
-   * Compares all files with those that the old agent left. The mass-loss guard keeps the instances
-   * of three failed nodes.
+   * Compares all files with those that the old daemon left. The mass-loss guard keeps the instances of three failed nodes.
    */
   private static void assertFilesAreTheSame(OldNode node) {
     for (Path expected :
@@ -209,17 +211,22 @@ class UpgradeIT {
     }
   }
 
-  /** The node may have announced more of its own services by now. */
+  /**
+   * Checks that all services of the old release are still listed. The node may have announced more of its own services since.
+   */
   private static void assertServices(List<JsonValue> now, OldNode node) throws IOException {
     for (JsonValue before : parsed(Files.readString(node.beside("expected/n1-services.json")))) {
-      JsonObject row = before.asObject().without("reason"); // It is for people.
+      // The reason is text for humans and may change.
+      JsonObject row = before.asObject().without("reason");
       assertThat(now)
           .anySatisfy(
               each -> assertThat(each.asObject().members()).containsAllEntriesOf(row.members()));
     }
   }
 
-  /** Compares with what the old program printed. New members may have been added. */
+  /**
+   * Compares JSON output with what the old release printed. Additional fields are allowed.
+   */
   private static void assertContains(String json, Path expected) throws IOException {
     List<JsonValue> now = parsed(json);
     List<JsonValue> before = parsed(Files.readString(expected));
@@ -229,7 +236,7 @@ class UpgradeIT {
       before
           .get(i)
           .asObject()
-          .without("reason") // It is for people.
+          .without("reason") // The reason is text for humans and may change.
           .members()
           .forEach((name, value) -> assertThat(row.member(name)).as(name).contains(value));
     }
@@ -243,7 +250,9 @@ class UpgradeIT {
     Waiting.until(file + " with " + text, () -> assertThat(file).content().contains(text));
   }
 
-  /** Checks that no file was put aside, and that the agent ends without other warnings. */
+  /**
+   * Checks that no file was moved aside, and that the daemon exits without unexpected warnings.
+   */
   private static void assertNothingWasReported(PackagedProgram agent, OldNode node) {
     assertThat(agent.terminate()).isZero();
     assertThat(agent.logged("ERROR")).isEmpty();

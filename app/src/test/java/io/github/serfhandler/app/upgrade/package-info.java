@@ -1,6 +1,5 @@
 /**
- * What users of earlier versions wrote, typed and stored still works. The lists and the data that
- * these tests compare with are in {@code compat/}.
+ * Tests that the settings, commands and stored data of earlier releases still work. The reference lists and data are in {@code compat/}.
  */
 @NullMarked
 package io.github.serfhandler.app.upgrade;

@@ -18,7 +18,9 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** One configuration update of about 150 bytes: validate, record, fsync, rename its file. */
+/**
+ * Measures one configuration update of about 150 bytes: validation, writing the history file, fsync, and the rename of its file.
+ */
 @State(Scope.Thread)
 public class ApplyBenchmark {
   private static final int KEYS = 50;

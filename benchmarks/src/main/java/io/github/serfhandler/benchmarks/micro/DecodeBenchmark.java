@@ -14,7 +14,9 @@ import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 
-/** Decodes an answer of {@code members} with 10,000 members, and converts members to a catalog. */
+/**
+ * Decodes a {@code members} response with 10,000 members, and converts members to a catalog.
+ */
 @State(Scope.Thread)
 public class DecodeBenchmark {
   private static final int SIZE = 10_000;
@@ -26,7 +28,9 @@ public class DecodeBenchmark {
               IntStream.range(0, SIZE).mapToObj(i -> LocalFleet.member(i).toMap()).toList()));
   private final List<Member> members;
 
-  /** Encodes the answer. */
+  /**
+   * Prepares the encoded response and the decoded members.
+   */
   public DecodeBenchmark() {
     try {
       members = decode();

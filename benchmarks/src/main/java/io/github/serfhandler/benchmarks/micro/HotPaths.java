@@ -35,7 +35,9 @@ public final class HotPaths {
   private final Path folder;
   private final Report report;
 
-  /** Writes its files to {@code folder}. */
+  /**
+   * Creates a runner that writes its files to {@code folder}.
+   */
   public HotPaths(Path folder, Report report) {
     this.folder = folder;
     this.report = report;

@@ -1,4 +1,6 @@
-/** JMH benchmarks of hot paths, in a warm JVM with the flags of the resident agent. */
+/**
+ * JMH benchmarks of hot paths, in a warm JVM with the daemon's flags.
+ */
 @NullMarked
 package io.github.serfhandler.benchmarks.micro;
 

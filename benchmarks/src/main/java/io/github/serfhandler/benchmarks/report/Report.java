@@ -26,12 +26,13 @@ public final class Report {
     this.printer = printer;
   }
 
-  /** Returns the number of repetitions: the first in a quick run, the second in a full one. */
+  /**
+   * Returns the number of repetitions: {@code inQuick} in a quick run, {@code inFull} in a full run.
+   */
   public int rounds(int inQuick, int inFull) {
     return quick ? inQuick : inFull;
   }
 
-  /** Whether this is a quick run. */
   public boolean isQuick() {
     return quick;
   }
@@ -87,7 +88,9 @@ public final class Report {
     printer.accept("  " + text);
   }
 
-  /** Returns the whole report for programs. */
+  /**
+   * Returns the whole report as JSON.
+   */
   public JsonObject json(JsonObject machine) {
     return JsonObject.builder()
         .put("machine", machine)

@@ -73,7 +73,9 @@ public record Row(
         asked);
   }
 
-  /** Formats a number with three digits and without an exponent. */
+  /**
+   * Formats a number without an exponent: with three significant digits, or as an integer from 100 upwards.
+   */
   static String number(double value) {
     if (Double.isNaN(value) || Double.isInfinite(value)) {
       return "-";

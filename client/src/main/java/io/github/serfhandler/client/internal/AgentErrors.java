@@ -20,7 +20,7 @@ public final class AgentErrors {
 
   private record KnownError(String text, Reason reason, String remedy) {}
 
-  // The first contained text wins.
+  // The first entry whose text occurs in the error applies.
   private static final KnownError[] TABLE = {
     new KnownError("Unsupported command", Reason.UNSUPPORTED, "the agent is too old for it"),
     new KnownError("Encoded length of tags", Reason.TOO_LARGE, "use fewer or shorter tags"),
@@ -98,7 +98,9 @@ public final class AgentErrors {
         message, known.reason, text, command.repeatable() || known.reason != Reason.OTHER);
   }
 
-  /** Returns the exception for a key command that failed on some nodes, with their errors. */
+  /**
+   * Returns the exception for a key command that failed on some nodes, including their errors.
+   */
   static SerfKeyException ofKeys(SerfCommandException e, KeyResponse response) {
     StringBuilder message = new StringBuilder(String.valueOf(e.getMessage()));
     new TreeMap<>(response.messages())
@@ -112,7 +114,9 @@ public final class AgentErrors {
     return new SerfKeyException(message.toString(), e.reason(), e.agentText(), response);
   }
 
-  /** For an answer to a query from an earlier connection. */
+  /**
+   * Returns the exception for a response to a query that arrived on a connection that has since been closed.
+   */
   public static SerfCommandException lateAnswer(String target) {
     return new SerfCommandException(
         "the query cannot be answered: the connection to the Serf agent at "

@@ -20,7 +20,9 @@ public final class ClientErrors {
 
   private ClientErrors() {}
 
-  /** The agent cannot be reached. */
+  /**
+   * Returns the exception for a Serf agent that cannot be reached.
+   */
   static SerfException noConnection(String target, Duration timeout, IOException e) {
     if (e instanceof SocketTimeoutException) {
       return new SerfTimeoutException(
@@ -37,7 +39,9 @@ public final class ClientErrors {
         e);
   }
 
-  /** The handshake failed. */
+  /**
+   * Returns the exception for a failed handshake.
+   */
   static SerfException noHandshake(String target, Duration timeout, IOException e) {
     if (e instanceof SocketTimeoutException) {
       return new SerfTimeoutException(
@@ -54,7 +58,9 @@ public final class ClientErrors {
         e);
   }
 
-  /** The key is not sent to a program of another user. */
+  /**
+   * Returns the exception for a listener that belongs to an untrusted user and therefore does not get the auth key.
+   */
   static SerfException untrustedListener(String target, int uid) {
     return new SerfConnectionException(
         ("not sending the RPC key to %s: the program there belongs to the user with the number %d,"
@@ -65,7 +71,9 @@ public final class ClientErrors {
         null);
   }
 
-  /** The first reply is not from Serf. */
+  /**
+   * Returns the exception for a first reply that is not from a Serf agent.
+   */
   static SerfException notSerf(String target, byte[] answer, IOException e) {
     return new SerfProtocolException(
         "%s is not a Serf RPC port (its answer begins with %s): %s"
@@ -74,7 +82,9 @@ public final class ClientErrors {
         e);
   }
 
-  /** A command failed. */
+  /**
+   * Returns the exception for an I/O error during a command.
+   */
   public static SerfException during(
       RpcCommand command, String target, Duration timeout, boolean retrySafe, IOException e) {
     String advice =
@@ -109,7 +119,9 @@ public final class ClientErrors {
         e);
   }
 
-  /** Other commands used the connection during the whole timeout. */
+  /**
+   * Returns the exception for a command that timed out while other commands occupied the connection.
+   */
   static SerfException busy(RpcCommand command, String target, Duration timeout) {
     return new SerfTimeoutException(
         "'%s' waited %s for other commands to the Serf agent at %s and was not sent"
@@ -118,7 +130,9 @@ public final class ClientErrors {
         null);
   }
 
-  /** The calling thread was interrupted; restores its interrupt flag. */
+  /**
+   * Restores the calling thread's interrupt flag and returns the exception for the interruption.
+   */
   public static SerfException interrupted(RpcCommand command, String target, boolean retrySafe) {
     Thread.currentThread().interrupt();
     return new SerfInterruptedException(
@@ -127,7 +141,9 @@ public final class ClientErrors {
         null);
   }
 
-  /** The client or stream is closed. */
+  /**
+   * Returns the exception for a closed client or stream.
+   */
   public static SerfClosedException closed(String what) {
     return new SerfClosedException(what + " is closed", true, null);
   }

@@ -14,15 +14,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A persistent connection that executes commands one after the other on the threads of the callers.
- * Thread-safe. One deadline covers the wait for other callers, the connect and the whole reply.
- *
- * <p>If a command fails for any reason but an error reported by the agent, the connection is closed
- * and the next command opens a new one. An idle connection is checked before its next use, because
- * the agent may have been restarted.
+ * A persistent connection that executes commands sequentially on the callers' threads. Thread-safe. One deadline covers waiting for other callers, connecting, and the whole reply.
+ * <p>If a command fails for any reason other than an error reported by the Serf agent, the connection is closed and the next command opens a new one. An idle connection is checked before its next use, because the Serf agent may have been restarted.
  */
 public final class CommandConnection implements AutoCloseable {
-  /** The check takes a millisecond, too long for each of many commands in a row. */
+  /**
+   * Idle time after which the connection is checked before use. The check takes a millisecond, which is too slow to repeat for back-to-back commands.
+   */
   private static final long IDLE_NANOS = Duration.ofMillis(20).toNanos();
 
   /** Reads the body of a reply, exactly to its end. */
@@ -61,7 +59,7 @@ public final class CommandConnection implements AutoCloseable {
         on.receive(command, deadline);
       } catch (SerfCommandException e) {
         if (e.reason() == Reason.UNSUPPORTED) {
-          throw e; // The agent has not read the body of the command.
+          throw e; // Drop the connection, because the Serf agent has not read the command's body.
         }
         Object answer = command.errorHasBody() ? decoder.read(on.reader()) : "";
         inStep = true;
@@ -92,7 +90,7 @@ public final class CommandConnection implements AutoCloseable {
       drop();
     }
     Wire next = new Wire(options);
-    wire = next; // Before it opens, so that close() can end it.
+    wire = next; // Publish the connection before opening it, so that close() can abort it.
     try {
       if (closed) {
         throw closed();

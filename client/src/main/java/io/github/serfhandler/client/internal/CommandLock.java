@@ -3,7 +3,9 @@ package io.github.serfhandler.client.internal;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** Lets one command run at a time. Thread-safe. */
+/**
+ * A lock with a deadline that serializes commands. Thread-safe.
+ */
 public final class CommandLock {
   private final ReentrantLock lock = new ReentrantLock();
   private final String target;
@@ -13,7 +15,9 @@ public final class CommandLock {
     this.target = target;
   }
 
-  /** Waits for other commands; fails after the deadline. */
+  /**
+   * Acquires the lock, or fails at the deadline.
+   */
   public void lock(RpcCommand command, Deadline deadline) {
     boolean locked;
     try {

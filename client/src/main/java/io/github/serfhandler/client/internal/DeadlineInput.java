@@ -7,11 +7,8 @@ import java.net.SocketTimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads from a socket with one deadline for all reads, so that an agent that sends single bytes
- * slowly times out as well. Not thread-safe.
- *
- * <p>A socket read does not notice an interrupt. With a deadline the wait is therefore divided into
- * slices, and an interrupted thread returns within one slice.
+ * A socket input stream with one deadline for all reads, so that a Serf agent that trickles single bytes also times out. Not thread-safe.
+ * <p>A socket read does not react to an interrupt. When a deadline is set, the wait is therefore split into slices, and an interrupted thread returns within one slice.
  */
 final class DeadlineInput extends InputStream {
   private static final int SLICE_MILLIS = 100;
@@ -37,9 +34,7 @@ final class DeadlineInput extends InputStream {
   }
 
   /**
-   * Reads as usual; throws {@link SocketTimeoutException} after the deadline and {@link
-   * InterruptedReadException} in an interrupted thread. After the deadline it still returns what
-   * has arrived, for a caller that was busy until then.
+   * Reads bytes, throwing {@link SocketTimeoutException} after the deadline and {@link InterruptedReadException} if the thread is interrupted. Data that has already arrived is still returned after the deadline, in case the caller was busy.
    */
   @Override
   public int read(byte[] bytes, int offset, int length) throws IOException {
@@ -64,7 +59,9 @@ final class DeadlineInput extends InputStream {
     }
   }
 
-  /** Returns whether the other side has closed or sent unexpected data; waits a millisecond. */
+  /**
+   * Returns whether the peer has closed the connection or sent unexpected data. Blocks for up to a millisecond.
+   */
   boolean ended() {
     try {
       socket.setSoTimeout(1);

@@ -4,8 +4,7 @@ import io.github.serfhandler.client.SerfClientOptions;
 import java.time.Duration;
 
 /**
- * The commands of Serf's RPC ({@code cmd/serf/command/agent/ipc.go}, Serf 0.9.4), and whether one
- * can be repeated after an unknown outcome.
+ * The commands of Serf's RPC protocol ({@code cmd/serf/command/agent/ipc.go}, Serf 0.9.4). Each has a minimum timeout and says whether it can be retried after an unknown outcome.
  */
 public enum RpcCommand {
   HANDSHAKE("handshake", true, 0),
@@ -22,12 +21,12 @@ public enum RpcCommand {
   STOP("stop", true, 0),
   // Two broadcasts of up to 5 s, then LeavePropagateDelay (serf/serf.go, Leave).
   LEAVE("leave", false, 20),
-  // Queries inside the agent: 3.2 s up to 9 nodes, 12.8 s up to 9,999 (serf/query.go).
+  // Key commands run as Serf queries: 3.2 s for up to 9 nodes, 12.8 s for up to 9,999 (serf/query.go).
   INSTALL_KEY("install-key", true, 30),
   USE_KEY("use-key", true, 30),
   REMOVE_KEY("remove-key", true, 30),
   LIST_KEYS("list-keys", true, 30),
-  // As force-leave.
+  // Waits for the broadcast for up to 5 s, like force-leave.
   TAGS("tags", true, 10),
   QUERY("query", false, 0),
   RESPOND("respond", false, 0),
@@ -44,7 +43,9 @@ public enum RpcCommand {
     this.minTimeout = Duration.ofSeconds(minSeconds);
   }
 
-  /** Returns the name in requests. */
+  /**
+   * Returns the command's name on the wire.
+   */
   public String word() {
     return word;
   }
@@ -66,7 +67,9 @@ public enum RpcCommand {
     return deadline(options, 1);
   }
 
-  /** Returns the deadline of a command that makes the agent do the same several times. */
+  /**
+   * Returns the deadline of a command for which the Serf agent repeats its work {@code times} times, such as a join with several addresses.
+   */
   public Deadline deadline(SerfClientOptions options, int times) {
     Duration least = minTimeout.multipliedBy(times);
     Duration timeout = options.commandTimeout();

@@ -11,8 +11,7 @@ import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /**
- * Finds the user whose program has the other end of a connection on this machine. Linux lists all
- * sockets with their users in {@code /proc/net/tcp} and {@code tcp6} (proc(5)).
+ * Finds the user that owns the other end of a local TCP connection. Linux lists all sockets with their user IDs in {@code /proc/net/tcp} and {@code tcp6} (proc(5)).
  */
 final class SocketOwner {
   private static final int UID = 7;
@@ -20,9 +19,7 @@ final class SocketOwner {
   private SocketOwner() {}
 
   /**
-   * Returns the number of the user at the other end, which must have sent something already: before
-   * it accepts a connection, Linux names root. Empty if the other end is not on this machine, or
-   * unknown.
+   * Returns the peer's user ID; empty if the peer is not on this machine or is unknown. The peer must already have sent data, because Linux reports root for a connection that has not been accepted yet.
    */
   static OptionalInt of(Socket socket) {
     InetAddress remote = socket.getInetAddress();
@@ -35,20 +32,22 @@ final class SocketOwner {
       try (Stream<String> lines = Files.lines(Path.of(table))) {
         for (String line : (Iterable<String>) lines::iterator) {
           String[] fields = line.strip().split(" +", UID + 2);
-          // An IPv4 address in the table of IPv6 has a prefix.
+          // In the IPv6 table an IPv4 address has a prefix.
           if (fields.length > UID && fields[1].endsWith(there) && fields[2].endsWith(here)) {
-            // In any state: who has closed his own direction still receives.
+            // Match any TCP state, because a peer that has half-closed its side can still receive.
             return OptionalInt.of(Integer.parseUnsignedInt(fields[UID]));
           }
         }
       } catch (IOException | java.io.UncheckedIOException | NumberFormatException e) {
-        // Another system than Linux, or one without IPv6.
+        // This system is not Linux, or has no IPv6.
       }
     }
     return OptionalInt.empty();
   }
 
-  /** Returns the number of the user of this process; empty if unknown. */
+  /**
+   * Returns the user ID of this process; empty if unknown.
+   */
   static OptionalInt self() {
     try {
       return OptionalInt.of((int) Files.getAttribute(Path.of("/proc/self"), "unix:uid"));
@@ -57,7 +56,9 @@ final class SocketOwner {
     }
   }
 
-  /** As in the tables: words of four bytes, each with its last byte first, and the port. */
+  /**
+   * Formats an address as in the socket tables: hexadecimal 32-bit words in little-endian order, followed by the port.
+   */
   private static String text(InetSocketAddress address) {
     byte[] bytes = address.getAddress().getAddress();
     byte[] turned = new byte[bytes.length];

@@ -4,15 +4,16 @@ import io.github.serfhandler.client.SafeText;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 
-/** Formats values for messages of one line. */
+/**
+ * Formats values for one-line messages.
+ */
 public final class Texts {
   private static final int LONGEST = 2000;
 
   private Texts() {}
 
   /**
-   * Returns a text of the agent in one line: joined by {@code "; "}, without indents and Go's list
-   * marks, other control characters escaped, at most 2000 characters.
+   * Folds a message from the Serf agent into one line of at most 2000 characters. Lines are joined with {@code "; "}, indentation and Go's list markers are removed, and other control characters are escaped.
    */
   public static String folded(String text) {
     StringBuilder out = new StringBuilder();
@@ -34,7 +35,9 @@ public final class Texts {
     return clipped(out);
   }
 
-  /** Returns the text as {@link SafeText#escape} does, at most 2000 characters of it. */
+  /**
+   * Escapes a text with {@link SafeText#escape} and truncates it to 2000 characters.
+   */
   public static String escaped(String text) {
     return clipped(new StringBuilder(SafeText.escape(text)));
   }
@@ -48,13 +51,17 @@ public final class Texts {
     return out.append("'").toString();
   }
 
-  /** {@code 127.0.0.1:7373}, {@code [::1]:7373}, {@code host:7373}; never looks a name up. */
+  /**
+   * Formats an address as {@code 127.0.0.1:7373}, {@code [::1]:7373} or {@code host:7373}, without a DNS lookup.
+   */
   public static String address(InetSocketAddress address) {
     String host = address.getHostString();
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + address.getPort();
   }
 
-  /** {@code 3 s}, {@code 250 ms}. */
+  /**
+   * Formats a duration as {@code 3 s} or {@code 250 ms}.
+   */
   static String duration(Duration duration) {
     long millis = Deadline.nanos(duration) / 1_000_000;
     return millis % 1000 == 0 ? millis / 1000 + " s" : millis + " ms";

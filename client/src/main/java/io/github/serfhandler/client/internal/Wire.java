@@ -27,9 +27,8 @@ import org.jspecify.annotations.Nullable;
 public final class Wire implements AutoCloseable {
   /**
    * The header of a reply or stream record.
-   *
-   * @param seq number of the request
-   * @param error error of the agent, {@code ""} for none
+   * @param seq the sequence number of the request
+   * @param error the Serf agent's error; {@code ""} for none
    */
   public record Reply(long seq, String error) {}
 
@@ -88,7 +87,7 @@ public final class Wire implements AutoCloseable {
 
   @SuppressWarnings("resource") // Kept in the field; close() closes it.
   private void connect(InetSocketAddress address, int timeoutMillis) throws IOException {
-    // A socket that supports proxies first reads two files of the JDK.
+    // NO_PROXY avoids proxy support, which first reads two JDK files.
     Socket next = new Socket(Proxy.NO_PROXY);
     socket = next;
     try {
@@ -97,7 +96,7 @@ public final class Wire implements AutoCloseable {
       }
       next.setTcpNoDelay(true);
       next.setKeepAlive(true);
-      // So large that a write does not block, even if the agent reads nothing.
+      // The buffer is large enough that a write does not block, even if the Serf agent reads nothing.
       next.setSendBufferSize(2 * MsgpackWriter.MAX_BYTES);
       next.connect(address, timeoutMillis);
       input = new DeadlineInput(next);
@@ -115,7 +114,7 @@ public final class Wire implements AutoCloseable {
       receive(step, deadline);
       if (!options.authKey().isEmpty()) {
         requireTrustedListener();
-        // First: without it, the agent rejects other commands without reading their bodies.
+        // Authenticate first; otherwise the Serf agent rejects other commands without reading their bodies.
         step = RpcCommand.AUTH;
         unused = send(step, w -> w.map(1).string("AuthKey").string(options.authKey()));
         receive(step, deadline);
@@ -130,7 +129,7 @@ public final class Wire implements AutoCloseable {
   }
 
   /**
-   * While the agent is down, any user of this machine can listen on its port and wait for the key.
+   * Fails if the listener belongs to an untrusted user. While the Serf agent is down, any local user can listen on its port to capture the key.
    */
   private void requireTrustedListener() {
     Socket open = socket;
@@ -143,7 +142,9 @@ public final class Wire implements AutoCloseable {
     }
   }
 
-  /** Sends a request with one write; returns its number. */
+  /**
+   * Sends a request in one write and returns its sequence number.
+   */
   public long send(RpcCommand command, Consumer<MsgpackWriter> body) throws IOException {
     Socket open = socket;
     if (open == null) {
@@ -167,9 +168,8 @@ public final class Wire implements AutoCloseable {
   }
 
   /**
-   * The same if the reply may belong to one of several requests. Returns its number.
-   *
-   * @param first the number of the first of them
+   * Reads the header of the next reply, which may belong to any of several outstanding requests, and returns its sequence number.
+   * @param first the sequence number of the oldest of these requests
    */
   public long receive(RpcCommand command, long first, Deadline deadline) throws IOException {
     Reply reply = next(deadline);
@@ -227,7 +227,9 @@ public final class Wire implements AutoCloseable {
     return in;
   }
 
-  /** Returns whether the agent has closed an idle connection; waits a millisecond. */
+  /**
+   * Returns whether the Serf agent has closed this idle connection. Blocks for up to a millisecond.
+   */
   boolean ended() {
     return input == null || input.ended();
   }
@@ -240,7 +242,9 @@ public final class Wire implements AutoCloseable {
         : ClientErrors.during(command, target, timeout, retrySafe, e);
   }
 
-  /** Sends nothing more; the agent then closes the connection. */
+  /**
+   * Shuts down the output side, which makes the Serf agent close the connection.
+   */
   public void endRequests() {
     Socket open = socket;
     try {

@@ -1,6 +1,5 @@
 /**
- * Not API: connections, decoders and the reader threads of streams. Called by {@code client} only;
- * it may change in any release.
+ * Connections, decoders and the reader threads of streams. This package is not API: only {@code client} calls it, and it may change in any release.
  */
 @NullMarked
 package io.github.serfhandler.client.internal;

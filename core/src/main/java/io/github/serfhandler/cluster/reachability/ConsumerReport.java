@@ -17,25 +17,16 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * How a node uses a service, and what it sees of it. Immutable.
- *
- * <p>How much it matters that the node does not reach instances depends on the other users:
- *
- * <ul>
- *   <li>it reaches none: critical if it is a load balancer, or if nobody else reaches one;
- *       otherwise a warning;
- *   <li>it reaches some: a warning if nobody reaches one of the others; otherwise a note;
- *   <li>always a note while it is only a guess that the node is meant to reach the service.
- * </ul>
- *
- * @param node the node that uses it
- * @param program the load balancer, as in {@code HAProxy}; empty for other programs
- * @param service as in {@code shop/web}
- * @param instances how many instances work for their own nodes
- * @param reached how many of them the node reaches, as far as it knows
- * @param unreached why it does not reach the others, by their nodes; may lack some of many
- * @param isGuess whether a program has only asked for the service, and no instance was ever reached
- * @param isInDoubt whether a connection has failed a moment ago, which may mean nothing
+ * One consumer's report of how it uses a service and which instances it can reach. Immutable.
+ * <p>The severity of unreachable instances depends on the other consumers: <ul> <li>If the consumer reaches no instance, the problem is critical if it is a load balancer or no other consumer reaches an instance, and otherwise a warning. <li>If it reaches some instances, the problem is a warning if one of the remaining instances is reached by no consumer, and otherwise a note. <li>The problem is always a note while the dependency on the service is only inferred. </ul>
+ * @param node the consumer's node
+ * @param program the load balancer, such as {@code HAProxy}; empty for other programs
+ * @param service the service, such as {@code shop/web}
+ * @param instances the number of instances that their own nodes report as healthy
+ * @param reached how many of those the consumer reaches, as far as it knows
+ * @param unreached the reason for each unreachable instance, by node name; may be incomplete if there are many
+ * @param isGuess whether the dependency is only inferred: a program has looked up the service, and no instance was ever reached
+ * @param isInDoubt whether a connection has just failed, which may be transient
  */
 public record ConsumerReport(
     String node,
@@ -51,26 +42,31 @@ public record ConsumerReport(
     unreached = Collections.unmodifiableSortedMap(new TreeMap<>(unreached));
   }
 
-  /** Returns whether the node passes on the requests of others. */
+  /**
+   * Returns whether the consumer is a load balancer.
+   */
   public boolean isBalancer() {
     return !program.isEmpty();
   }
 
-  /** Returns whether it reaches all instances. */
+  /**
+   * Returns whether the consumer reaches all instances.
+   */
   public boolean isWell() {
     return reached >= instances;
   }
 
-  /** Returns whether it is known to reach the instances of a node. */
+  /**
+   * Returns whether the consumer is known to reach the instances on the given node.
+   */
   private boolean reaches(String name) {
     boolean namesAll = unreached.size() >= instances - reached;
     return reached > 0 && namesAll && !unreached.containsKey(name);
   }
 
   /**
-   * Returns what is wrong if it is not {@link #isWell well}.
-   *
-   * @param users all known uses of the service; may contain this one
+   * Returns the problem to report if {@link #isWell} is false.
+   * @param users the reports of all known consumers of the service; may include this report
    */
   public Problem problem(Collection<ConsumerReport> users) {
     String text =
@@ -98,7 +94,9 @@ public record ConsumerReport(
     return othersReach ? Severity.NOTE : Severity.WARNING;
   }
 
-  /** Returns the nodes that it does not reach, by the reason. */
+  /**
+   * Returns the unreachable nodes, grouped by reason.
+   */
   Map<Reason, List<String>> byReason() {
     Map<Reason, List<String>> nodes = new LinkedHashMap<>();
     unreached.forEach(
@@ -119,7 +117,9 @@ public record ConsumerReport(
     return remedy(service, unreached.values());
   }
 
-  /** Returns what mends it if a service is not reached for these reasons. */
+  /**
+   * Returns the remedy to suggest when a service is unreachable for the given reasons.
+   */
   static String remedy(String service, Collection<Reason> reasons) {
     if (reasons.stream().anyMatch(reason -> reason.code() == Code.BAD_RESPONSE)) {
       return "see each step there: serf-handler why " + service;

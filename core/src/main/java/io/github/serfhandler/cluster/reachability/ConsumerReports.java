@@ -32,32 +32,37 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Which services the nodes use and reach: their answers to the Serf query {@link DependencyQuery}.
- * Immutable.
- *
+ * The responses to a {@link DependencyQuery}: which services each node consumes, and whether it reaches them. Immutable.
  * <pre>{@code
  * {"uses": [["shop/web", "HAProxy", 3, 2, "", {"no answer": ["web2"]}], …], "more": true}
  * }</pre>
- *
- * @param uses by the name of the node that has answered
- * @param cut the nodes that use more services than their answer has room for
- * @param pending the nodes that are silent, or still connect for a proof
+ * @param uses the reports by name of the responding node
+ * @param cut the nodes whose response was truncated because they consume too many services
+ * @param pending the nodes that have not responded or are still running the requested reachability checks
  */
 public record ConsumerReports(
     Map<String, List<ConsumerReport>> uses, Set<String> cut, Set<String> pending) {
   /** The name of the query. */
   public static final String QUERY = "service_uses";
 
-  /** Before the first question. */
+  /**
+   * The empty result, used before the first query.
+   */
   public static final ConsumerReports NONE = new ConsumerReports(Map.of(), Set.of(), Set.of());
 
-  /** Serf allows 1,024 with the name of the node and some numbers. */
+  /**
+   * Maximum size of the reports in a response. Serf's limit of 1,024 bytes includes the node name and some header fields.
+   */
   private static final int MAX_BYTES = 860;
 
-  /** For the names of the nodes in one entry, and of the services in a question. */
+  /**
+   * Maximum size of the node names in one report, and of the service names in a query.
+   */
   static final int MAX_NAME_BYTES = 300;
 
-  /** How old a connection may be that speaks against what another user sees. */
+  /**
+   * Maximum age of a successful connection that is accepted as contradicting another consumer's failure.
+   */
   private static final long DISPUTED_SECONDS = 60;
 
   private static final int MAX_TEXT = 80;
@@ -101,9 +106,8 @@ public record ConsumerReports(
   }
 
   /**
-   * Returns the answer of a node: first what is wrong, then what is asked for, then the rest.
-   *
-   * @param isConnecting whether it still lacks connections for the proof that was asked for
+   * Encodes a node's response. Reports of failures come first, then the requested services, then as many others as fit.
+   * @param isConnecting whether the requested reachability checks are still in progress
    */
   public static byte[] answer(List<ConsumerReport> own, Set<String> first, boolean isConnecting) {
     List<ConsumerReport> ordered = new ArrayList<>(own);
@@ -149,7 +153,9 @@ public record ConsumerReports(
     return JsonArray.of(values);
   }
 
-  /** Reads answers, which any member can have sent; leaves out those that are none. */
+  /**
+   * Parses responses. Any member can send one, so invalid responses are skipped.
+   */
   public static ConsumerReports parse(Map<String, Payload> answers) {
     Map<String, List<ConsumerReport>> uses = new HashMap<>();
     Set<String> cut = new HashSet<>();
@@ -168,7 +174,7 @@ public record ConsumerReports(
               pending.add(node);
             }
           } catch (JsonException | IllegalArgumentException | ArithmeticException e) {
-            return; // Another program answers there.
+            return; // The response came from another program.
           }
         });
     return new ConsumerReports(uses, cut, pending);
@@ -214,12 +220,16 @@ public record ConsumerReports(
         marks.contains(DOUBT));
   }
 
-  /** Returns a text of another node as it may be shown. */
+  /**
+   * Sanitizes and shortens a string from another node for display.
+   */
   static String text(String foreign) {
     return SafeText.shorten(SafeText.replace(foreign, ' '), MAX_TEXT);
   }
 
-  /** Returns the same with what a node knows now, and without nodes that are not alive. */
+  /**
+   * Returns a copy with the local node's current reports and without the reports of nodes that are not alive.
+   */
   public ConsumerReports with(String self, List<ConsumerReport> own, Catalog members) {
     Map<String, List<ConsumerReport>> all = new HashMap<>(uses);
     all.keySet()
@@ -231,7 +241,9 @@ public record ConsumerReports(
     return new ConsumerReports(all, others, pending);
   }
 
-  /** Returns the uses of all nodes, by service and node. */
+  /**
+   * Returns the reports of all nodes, sorted by service and node.
+   */
   public List<ConsumerReport> all() {
     return uses.values().stream()
         .flatMap(List::stream)
@@ -239,19 +251,22 @@ public record ConsumerReports(
         .toList();
   }
 
-  /** Returns the uses of a service, as in {@code shop/web}, by node. */
+  /**
+   * Returns the reports for one service, such as {@code shop/web}, sorted by node.
+   */
   public List<ConsumerReport> of(String service) {
     return all().stream().filter(use -> use.service().equals(service)).toList();
   }
 
-  /** Returns whether it is known of each node that was asked whether it uses a service. */
+  /**
+   * Returns whether it is known for every queried node whether it consumes the service.
+   */
   public boolean isComplete(String service) {
     return pending.isEmpty() && cut.stream().allMatch(node -> tellsOf(node, service));
   }
 
   /**
-   * Returns the question that has users connect to the nodes that one of them does not reach, if
-   * that is only a note because of them: their last connection may be from before the fault.
+   * Returns a query that makes consumers recheck the nodes that one consumer cannot reach, if that failure is rated as a note only because other consumers reach them. Their last connection may predate the fault.
    */
   public Optional<ReachabilityQuery> disputed() {
     Map<String, Long> seconds = new HashMap<>();
@@ -270,7 +285,9 @@ public record ConsumerReports(
         .collect(Collectors.groupingBy(ConsumerReport::service, TreeMap::new, Collectors.toList()));
   }
 
-  /** Returns the connections that have failed a moment ago, and are no problem yet. */
+  /**
+   * Returns warnings for connections that have just failed but are not yet confirmed failures.
+   */
   public List<Problem> doubts() {
     Map<String, List<String>> users = new TreeMap<>();
     for (ConsumerReport use : all()) {
@@ -293,8 +310,7 @@ public record ConsumerReports(
   }
 
   /**
-   * Returns problems with those of these uses. What a node says of its own use is weighed again, as
-   * it does not know what other users see; it stays as it is where its answer lacks the service.
+   * Merges the reachability problems from these reports into the problems that nodes reported themselves. A node does not know what other consumers see, so its own reachability problems are rated again. A problem is kept unchanged if the node's response does not cover the service.
    */
   public List<Problem> judge(List<Problem> told) {
     Map<String, List<ConsumerReport>> users = byService();

@@ -11,24 +11,22 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Whether an instance serves nobody, so that its start has failed. Stateless.
- *
- * <p>That needs the word of each of its users. If one reaches it, the fault lies with the others;
- * if one is silent, or there is none, nothing is known.
+ * Decides whether an instance is unreachable for all of its consumers, in which case its start counts as failed. Stateless.
+ * <p>Every consumer must confirm the failure. If one consumer reaches the instance, the fault lies with the others. If a consumer does not respond, or there are no consumers, the result is inconclusive.
  */
 public final class ConsumerVerdict {
   private ConsumerVerdict() {}
 
-  /** Returns whether a node gives this reason as it does not reach an instance. */
+  /**
+   * Returns whether a reason from a consumer means that it failed to reach an instance.
+   */
   public static boolean isUnreached(Reason reason) {
     return reason.code() == Code.UNREACHABLE && reason.cause().code() != Code.CONNECTING;
   }
 
   /**
-   * Returns who does not reach an instance, why, and the remedy; empty unless that is all users.
-   *
-   * @param reasons why nodes have said that they do not use the instances of its node yet. These
-   *     have failures that are too new for {@code uses}
+   * Returns a message with the consumers that cannot reach an instance, the cause and the remedy. Returns an empty string unless all consumers fail to reach the instance.
+   * @param reasons the reason, by consumer, why it has not yet put the instances of that node into rotation. These include failures that are too recent to appear in {@code uses}
    */
   public static String failure(
       Instance instance, ConsumerReports uses, Map<String, Reason> reasons) {
@@ -46,7 +44,8 @@ public final class ConsumerVerdict {
         if (known == null || !isUnreached(reason) || isAboutService) {
           return "";
         }
-        failures.put(use.node(), known); // Its reason has room for one service.
+        // The consumer's reason only has room for one service, so its report is used.
+        failures.put(use.node(), known);
       }
     }
     if (failures.isEmpty() || !uses.isComplete(service)) {

@@ -13,18 +13,18 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The question that {@link ConsumerReports} has the answers to. Immutable.
- *
+ * A Serf query that asks nodes which services they consume and reach. {@link ConsumerReports} holds the responses. Immutable.
  * <pre>{@code
  * {"first": ["shop/web"], "asker": "web1", "proof": 2500}
  * }</pre>
- *
- * @param first the services that come first in an answer
- * @param asker the node whose instances are proved first
- * @param proof how old connections may be, if the asker wants new ones
+ * @param first the services to list first in a response
+ * @param asker the querying node, whose instances are checked first
+ * @param proof the maximum age of connection results, if the querying node wants fresh reachability checks
  */
 public record DependencyQuery(Set<String> first, String asker, Optional<Duration> proof) {
-  /** What a member can demand: at most one connection to an instance in a second. */
+  /**
+   * Lower bound for the requested maximum age, so that a member can trigger at most one connection per instance per second.
+   */
   private static final long MIN_MILLIS = 1000;
 
   private static final long MAX_MILLIS = Duration.ofDays(1).toMillis();
@@ -33,7 +33,9 @@ public record DependencyQuery(Set<String> first, String asker, Optional<Duration
     first = Set.copyOf(first);
   }
 
-  /** Returns a question that causes no connection. */
+  /**
+   * Returns a query that triggers no reachability checks.
+   */
   public static DependencyQuery about(Set<String> services) {
     return new DependencyQuery(services, "", Optional.empty());
   }
@@ -49,7 +51,9 @@ public record DependencyQuery(Set<String> first, String asker, Optional<Duration
     return json.build().compact().getBytes(UTF_8);
   }
 
-  /** Reads a payload; one that is none asks for nothing special, as a person's with serf query. */
+  /**
+   * Parses a payload. An invalid payload, such as that of a manual {@code serf query}, yields the default query.
+   */
   public static DependencyQuery parse(byte[] payload) {
     try {
       JsonValue json = JsonValue.parseMessage(payload);

@@ -29,21 +29,25 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Finds out whether this node reaches the services that it {@link ServiceDependencies uses}, and
- * tells whoever asks. Thread-safe. The thread {@code reach} makes the connections that {@link
- * ReachabilityTracker} wants, at most ten a second; a node that uses nothing has no thread.
+ * Checks whether this node can reach the services that it {@link ServiceDependencies depends on}, and responds to queries about the results. Thread-safe. The thread {@code reach} makes the connections that {@link ReachabilityTracker} schedules, at most ten per second. A node without dependencies starts no thread.
  */
 public final class ReachabilityMonitor implements AutoCloseable {
   private static final int AT_ONCE = 10;
   private static final long NANOS_PER_CONNECTION = Duration.ofMillis(100).toNanos();
 
-  /** Time for the first packet to be lost, and sent again. */
+  /**
+   * The connect timeout, which allows for one retransmission of the first packet.
+   */
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** Templates and load balancers do not tell when they use or reach something else. */
+  /**
+   * The interval for polling templates and load balancers, which do not signal changes in what they use or reach.
+   */
   private static final long LOOK_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** How old a connection may be that proves that an instance can be used. */
+  /**
+   * Maximum age of a successful connection that is accepted as evidence that an instance is reachable.
+   */
   private static final long PROOF_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final ServiceDependencies services = new ServiceDependencies();
@@ -57,14 +61,16 @@ public final class ReachabilityMonitor implements AutoCloseable {
   @GuardedBy("this")
   private final ReachabilityTracker reach = new ReachabilityTracker(new Random());
 
-  /** What {@link #reach} follows. */
+  /**
+   * The snapshot that was last passed to {@link #reach}.
+   */
   @GuardedBy("this")
   private Snapshot snapshot = latest;
 
   @GuardedBy("this")
   private Map<String, Use> used = Map.of();
 
-  // Of the worker.
+  // Confined to the worker thread.
   private long nextConnection;
   private Map<String, String> logged = Map.of();
 
@@ -75,10 +81,9 @@ public final class ReachabilityMonitor implements AutoCloseable {
   }
 
   /**
-   * Uses these settings from now on.
-   *
-   * @param named the services that this node uses; empty to take them from files and questions
-   * @param unreached returns what the load balancers of the files do not reach
+   * Applies new settings.
+   * @param named the services that this node depends on; empty to infer them from generated files and from lookups
+   * @param unreached supplies the instances that the load balancers of the generated files cannot reach
    */
   public void configure(
       Optional<List<ServiceName>> named,
@@ -89,14 +94,18 @@ public final class ReachabilityMonitor implements AutoCloseable {
     wake();
   }
 
-  /** Notes that a program has asked for a service that exists, as in {@code shop/web}. Fast. */
+  /**
+   * Records that a program has looked up an existing service, such as {@code shop/web}. Fast.
+   */
   public void asked(String service) {
     if (services.asked(service) && uses.stream().noneMatch(use -> use.service().equals(service))) {
       wake();
     }
   }
 
-  /** Takes the present instances. Does not wait. */
+  /**
+   * Accepts the current snapshot. Does not block.
+   */
   @SuppressWarnings("ReferenceEquality")
   public // An unchanged snapshot is the same object.
   void read(Snapshot next) {
@@ -114,7 +123,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
   }
 
   @GuardedBy("this")
-  @SuppressWarnings("ReferenceEquality") // As above.
+  @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   private void follow(long now) {
     Snapshot next = latest;
     Map<String, Use> present = services.in(next.view(), now);
@@ -170,12 +179,16 @@ public final class ReachabilityMonitor implements AutoCloseable {
     logged = found;
   }
 
-  /** Returns what this node sees of the services that it uses. */
+  /**
+   * Returns this node's report for each service that it consumes.
+   */
   public List<ConsumerReport> uses() {
     return uses;
   }
 
-  /** Returns what it does not reach, as if nobody else used the services; without guesses. */
+  /**
+   * Returns this node's reachability problems, rated as if there were no other consumers. Inferred dependencies are excluded.
+   */
   public List<Problem> problems() {
     return uses.stream()
         .filter(use -> !use.isWell() && !use.isGuess())
@@ -183,7 +196,9 @@ public final class ReachabilityMonitor implements AutoCloseable {
         .toList();
   }
 
-  /** Returns the answer to a query. Does not wait for connections: who asks, asks again. */
+  /**
+   * Returns the response to a query. Does not wait for the connections that the query triggers; the sender repeats the query.
+   */
   public byte[] answer(ReachabilityQuery query) {
     List<Doubt> doubts = new ArrayList<>();
     synchronized (this) {
@@ -203,7 +218,9 @@ public final class ReachabilityMonitor implements AutoCloseable {
     return ReachabilityQuery.answer(doubts);
   }
 
-  /** Returns the answer to a query. Does not wait for connections either. */
+  /**
+   * Returns the response to a query. Does not wait for the connections that the query triggers.
+   */
   public synchronized byte[] answer(DependencyQuery query) {
     boolean isConnecting = false;
     if (query.proof().isPresent()) {
@@ -215,7 +232,9 @@ public final class ReachabilityMonitor implements AutoCloseable {
     return ConsumerReports.answer(uses, query.first(), isConnecting);
   }
 
-  /** Returns why this node does not reach what a query wants to be in use; empty if it does. */
+  /**
+   * Returns why this node cannot reach the instances that a query expects to be in rotation; empty if it reaches them.
+   */
   public String unreached(DrainAckQuery query) {
     List<Doubt> doubts;
     synchronized (this) {
@@ -227,7 +246,8 @@ public final class ReachabilityMonitor implements AutoCloseable {
     if (!doubts.isEmpty()) {
       return LegacyReasons.write(LegacyReasons.readDoubt(doubts.get(0).reason()));
     }
-    return uses.stream() // What only a load balancer finds: the answers to its checks.
+    // Failures that only a load balancer detects, from the responses to its health checks.
+    return uses.stream()
         .filter(use -> !use.isGuess() && use.unreached().containsKey(query.node()))
         .filter(use -> query.isAbout(use.service()))
         .map(

@@ -14,37 +14,35 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A Serf query that asks all nodes whether they reach the services that they use on some nodes,
- * after a change there. Immutable.
- *
+ * A Serf query that asks all nodes whether they can reach the services that they consume on certain nodes, after a change on those nodes. Immutable.
  * <pre>{@code
  * {"web1": 3}
- * [["web1", "shop/web: connection refused", 12, true]]      an answer; [] if all is reached
+ * [["web1", "shop/web: connection refused", 12, true]]      a response; [] if all are reachable
  * }</pre>
- *
- * @param seconds how old a connection may be that proves it, by the name of the node
+ * @param seconds the maximum age of a connection result, by name of the node to check
  */
 public record ReachabilityQuery(Map<String, Long> seconds) {
   /** The name of the query. */
   public static final String NAME = "service_reach";
 
   /**
-   * Serf allows 1,024 for a query and for an answer, with the name of the node and some numbers.
+   * Maximum payload size of a query or response. Serf's limit of 1,024 bytes includes the node name and some header fields.
    */
   private static final int MAX_BYTES = 700;
 
-  /** What a member can demand: at most one connection to an instance in a second. */
+  /**
+   * Lower bound for the requested maximum age, so that a member can trigger at most one connection per instance per second.
+   */
   private static final long MIN_SECONDS = 1;
 
   private static final long MAX_SECONDS = 86_400;
 
   /**
-   * Why a node cannot say that it reaches a service of another one. Immutable.
-   *
-   * @param node where the service runs
-   * @param reason the service, and why
-   * @param seconds for how long connections have failed; 0 if none has
-   * @param isFailure whether that has lasted too long for a restart
+   * The reason why a node cannot confirm that it reaches a service on another node. Immutable.
+   * @param node the node on which the service runs
+   * @param reason the service and the cause
+   * @param seconds how long connections have been failing; 0 if none has failed
+   * @param isFailure whether the failures have lasted too long to be explained by a restart
    */
   public record Doubt(String node, String reason, long seconds, boolean isFailure) {}
 
@@ -52,7 +50,9 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
     seconds = Map.copyOf(seconds);
   }
 
-  /** Returns a question about as many of these nodes as have room. */
+  /**
+   * Returns a query about as many of the given nodes as fit into the payload.
+   */
   public static ReachabilityQuery of(Map<String, Long> seconds) {
     Map<String, Long> fitting = new HashMap<>();
     int room = MAX_BYTES;
@@ -89,7 +89,9 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
     return new ReachabilityQuery(seconds);
   }
 
-  /** Returns an answer with as many doubts as have room, the newest first. */
+  /**
+   * Encodes a response with as many doubts as fit, most recent first.
+   */
   public static byte[] answer(List<Doubt> doubts) {
     List<Doubt> ordered = new ArrayList<>(doubts);
     ordered.sort(
@@ -112,9 +114,8 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
   }
 
   /**
-   * Reads an answer, which any member can have sent.
-   *
-   * @throws JsonException if it is none
+   * Parses a response, which any member may have sent.
+   * @throws JsonException if the response is invalid
    */
   public static List<Doubt> doubts(byte[] answer) {
     List<Doubt> doubts = new ArrayList<>();

@@ -28,60 +28,81 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether this node reaches the instances of the services that it uses. Has neither clock nor
- * network: the caller passes the time in nanoseconds, and makes the connections that are {@link
- * #due}. Not thread-safe.
- *
- * <p>An instance gets one connection when it is new, has moved or has come back, and when somebody
- * needs a {@link #doubts proof}. One that fails is repeated after 1, 2, 4, 8 and then every 10
- * seconds, and counts when it has failed for {@link #PATIENCE}. So a fleet at rest makes none.
- *
- * <p>Where a load balancer tells what its own checks find, that counts. It needs some seconds, so
- * until then the connection of this node is a reason for doubt.
+ * Tracks whether this node can reach the instances of the services that it consumes. The tracker uses neither clock nor network: the caller passes the time in nanoseconds and makes the connections that are {@link #due}. Not thread-safe.
+ * <p>An instance is probed with one connection when it is new, has moved or has returned, and when a caller needs a {@link #doubts fresh result}. A failed connection is retried after 1, 2, 4 and 8 seconds and then every 10 seconds. The instance counts as unreachable once connections have failed for {@link #PATIENCE}. A stable, healthy cluster therefore makes no connections.
+ * <p>If a load balancer reports the results of its own health checks, those take precedence. The load balancer needs a few seconds, and until then a failed connection counts as an unconfirmed failure.
  */
 final class ReachabilityTracker {
-  /** How long an application may need to listen, or its own node to notice that it has ended. */
+  /**
+   * How long connections must fail before an instance counts as unreachable. This gives an application time to start listening, and its node time to notice that it has exited.
+   */
   static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  /** After so long, a load balancer has said it if it does not reach an instance either. */
+  /**
+   * The time within which a load balancer is expected to report an instance that it cannot reach.
+   */
   static final Duration BALANCER = Duration.ofSeconds(25);
 
   private static final long SECOND = 1_000_000_000L;
   private static final long MAX_PAUSE_NANOS = 10 * SECOND;
 
-  /** For each member, so that not all users connect to a new instance at the same moment. */
+  /**
+   * The jitter per cluster member, so that consumers do not all connect to a new instance at once.
+   */
   private static final long SPREAD_NANOS = 1_000_000;
 
-  /** How long it is remembered that an instance failed, while it is out of use. */
+  /**
+   * How long the failure of an instance is remembered while the instance is out of rotation.
+   */
   private static final long ABSENT_NANOS = Duration.ofMinutes(10).toNanos();
 
-  /** How many instances a node {@link #prove proves} for one asker: those of five seconds. */
+  /**
+   * Maximum number of instances that {@link #prove} checks for one querying node. This many take five seconds.
+   */
   static final int MAX_PROVED = 50;
 
-  /** An instance of a service, as in {@code shop/web}. Immutable. */
+  /**
+   * An instance to probe, with the name of its service, such as {@code shop/web}. Immutable.
+   */
   record Target(String service, Instance instance) {}
 
-  /** What is known of a target. */
+  /**
+   * The probe state of a target.
+   */
   private static final class Sight {
-    /** When the last connection began; null if there was none since it came. */
+    /**
+     * When the last connection attempt started; null if there has been none since the target appeared.
+     */
     @Nullable Long triedAt;
 
-    /** Why that failed; empty if it did not. */
+    /**
+     * Why the last attempt failed; empty if it succeeded.
+     */
     String failure = "";
 
-    /** When the first connection began that has failed since the last success. */
+    /**
+     * When the first failed attempt since the last success started.
+     */
     long failingSince;
 
-    /** When to connect; null for not at all. */
+    /**
+     * When the next attempt is due; null if none is scheduled.
+     */
     @Nullable Long due;
 
-    /** Whether somebody waits for that. */
+    /**
+     * Whether a query is waiting for the next attempt.
+     */
     boolean isUrgent;
 
-    /** Since when it is not in use; null while it is. */
+    /**
+     * When the target went out of rotation; null while it is in rotation.
+     */
     @Nullable Long absentSince;
 
-    /** For how long connections have failed, up to the last one; -1 if that one did not. */
+    /**
+     * Returns the time from the first to the latest failed attempt; -1 if the latest attempt did not fail.
+     */
     long failing() {
       return triedAt == null || failure.isEmpty() ? -1 : triedAt - failingSince;
     }
@@ -90,7 +111,9 @@ final class ReachabilityTracker {
   private final RandomGenerator random;
   private final Map<Target, Sight> sights = new HashMap<>();
 
-  /** The services of which an instance was reached, so that this node is meant to. */
+  /**
+   * The services of which an instance has been reached, which confirms an inferred dependency.
+   */
   private final Set<String> confirmed = new HashSet<>();
 
   private String self = "";
@@ -102,7 +125,9 @@ final class ReachabilityTracker {
     this.random = random;
   }
 
-  /** Takes the present instances, and the services that this node uses. */
+  /**
+   * Updates the targets from the current instances and the services that this node consumes.
+   */
   void follow(Snapshot snapshot, Map<String, Use> services, long now) {
     self = snapshot.self();
     used = services;
@@ -146,7 +171,9 @@ final class ReachabilityTracker {
                     && (sight.failure.isEmpty() || now - sight.absentSince > ABSENT_NANOS));
   }
 
-  /** Returns whether an instance works for its own node, and takes connections of TCP. */
+  /**
+   * Returns whether an instance is healthy according to its own node and accepts TCP probes.
+   */
   private static boolean isTarget(Instance instance, Snapshot snapshot) {
     ServiceRegistration source = instance.source();
     Node node = snapshot.catalog().node(instance.node()).orElse(null);
@@ -156,7 +183,9 @@ final class ReachabilityTracker {
         && node.allowsTcpProbe(source);
   }
 
-  /** Takes what load balancers do not reach. A connection finds out since when that is so. */
+  /**
+   * Records the instances that load balancers cannot reach. For each new failure, a connection is scheduled to track how long the failure lasts.
+   */
   void told(List<Unreached> unreached, long now) {
     Map<String, Unreached> before = told;
     told = new HashMap<>();
@@ -182,7 +211,9 @@ final class ReachabilityTracker {
     return one == null ? "" : one.reasons().getOrDefault(target.instance().node(), "");
   }
 
-  /** Returns at most so many of the instances to connect to now. */
+  /**
+   * Returns up to {@code max} targets for which a connection is due.
+   */
   List<Target> due(int max, long now) {
     return sights.entrySet().stream()
         .filter(one -> waitOf(one.getValue(), now) <= 0)
@@ -205,9 +236,8 @@ final class ReachabilityTracker {
   }
 
   /**
-   * Takes the result of a connection.
-   *
-   * @param failure empty if it was made
+   * Records the result of a connection attempt.
+   * @param failure the error; empty if the connection succeeded
    */
   void tried(Target target, String failure, long begin) {
     Sight sight = sights.get(target);
@@ -236,7 +266,9 @@ final class ReachabilityTracker {
     return use(target).isGuess() && !confirmed.contains(target.service());
   }
 
-  /** Returns why an instance counts as out of reach; empty if it does not. */
+  /**
+   * Returns why a target counts as unreachable; empty if it does not.
+   */
   private String failure(Target target) {
     if (use(target).isChecked()) {
       return reason(target, told);
@@ -245,7 +277,9 @@ final class ReachabilityTracker {
     return sight.failing() >= PATIENCE.toNanos() ? sight.failure : "";
   }
 
-  /** Returns whether a connection has failed, and it is not known yet whether that counts. */
+  /**
+   * Returns whether a connection has failed but the failure is not yet confirmed.
+   */
   private boolean isInDoubt(Target target, long now) {
     Sight sight = sight(target);
     return sight.failing() >= 0
@@ -253,7 +287,9 @@ final class ReachabilityTracker {
         && (!use(target).isChecked() || now - sight.failingSince < BALANCER.toNanos());
   }
 
-  /** Returns what this node sees of each service that has an instance. */
+  /**
+   * Returns a report for each consumed service that has an instance.
+   */
   List<ConsumerReport> uses(long now) {
     List<ConsumerReport> uses = new ArrayList<>();
     targets.forEach(
@@ -286,11 +322,8 @@ final class ReachabilityTracker {
   }
 
   /**
-   * Makes connections due to instances whose last one is too old, and returns whether there are
-   * any. Of many, it takes those of the asker, and others that are the same for each of its
-   * questions, and differ for the next asker.
-   *
-   * @param maxAge how old a connection may be, in nanoseconds
+   * Schedules connections to the instances whose last result is too old, and returns whether there are any. If there are many instances, it checks those of {@code asker} and a sample of the others. The sample is stable for one querying node and differs between querying nodes.
+   * @param maxAge the maximum age of a result, in nanoseconds
    */
   boolean prove(String asker, long maxAge, long now) {
     int salt = asker.hashCode() * 2 + 1;
@@ -310,10 +343,8 @@ final class ReachabilityTracker {
   }
 
   /**
-   * Returns why this node cannot say that it reaches instances, and makes the connections due that
-   * are missing for that.
-   *
-   * @param maxAge how old a connection may be, in nanoseconds
+   * Returns the reasons why this node cannot confirm that it reaches the given instances, and schedules connections for those without a recent result.
+   * @param maxAge the maximum age of a result, in nanoseconds
    */
   List<Doubt> doubts(Predicate<Instance> instances, long maxAge, long now) {
     List<Doubt> doubts = new ArrayList<>();

@@ -14,22 +14,20 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Which services this node is meant to reach. Thread-safe, but one thread calls {@link #in}.
- *
- * <p>If the settings name them, these count. Otherwise it uses what its load balancers and
- * templates use, and probably what programs have asked DNS or the API for in the last hour. Files
- * that show all services, as {@code services.json} does, tell nothing.
+ * Determines which services this node is expected to reach. Thread-safe, but only one thread may call {@link #in}.
+ * <p>If the settings list the services, that list applies. Otherwise the dependencies are the services that the node's load balancers and templates use and, as an inference, those that programs have looked up through DNS or the API in the last hour. Files that list all services, such as {@code services.json}, imply no dependency.
  */
 final class ServiceDependencies {
-  /** Programs that wait for changes ask again after ten minutes at the latest. */
+  /**
+   * How long a lookup implies a dependency. Programs that use blocking queries repeat them at least every ten minutes.
+   */
   private static final long ASKED_NANOS = Duration.ofHours(1).toNanos();
 
   /**
-   * How the node uses a service. Immutable.
-   *
+   * How this node consumes a service. Immutable.
    * @param program the load balancer; empty for other programs
-   * @param isChecked whether the load balancer tells what its own checks find
-   * @param isGuess whether programs have only asked for it
+   * @param isChecked whether the load balancer reports the results of its own health checks
+   * @param isGuess whether the dependency is only inferred from lookups
    */
   record Use(String program, boolean isChecked, boolean isGuess) {}
 
@@ -37,7 +35,9 @@ final class ServiceDependencies {
 
   private volatile Settings settings = new Settings(Optional.empty(), List.of());
 
-  /** What was asked for since the last look. */
+  /**
+   * The services that were looked up since the last call of {@link #in}.
+   */
   private final Set<String> recent = ConcurrentHashMap.newKeySet();
 
   private final Map<String, Long> askedAt = new HashMap<>();
@@ -46,22 +46,25 @@ final class ServiceDependencies {
     settings = new Settings(named, files.stream().filter(file -> !file.isPlain()).toList());
   }
 
-  /** Returns whether the result of {@link #in} can change without a new view, or is not empty. */
+  /**
+   * Returns whether the node may have any dependency, that is, whether {@link #in} can return a non-empty result.
+   */
   boolean isPossible() {
     Settings now = settings;
     return now.named.map(list -> !list.isEmpty()).orElse(!now.files.isEmpty() || !recent.isEmpty());
   }
 
   /**
-   * Notes that a program has asked for a service of the view.
-   *
-   * @return whether that is the first time since the last look
+   * Records that a program has looked up a service of the view.
+   * @return whether this is the first lookup of the service since the last call of {@link #in}
    */
   boolean asked(String service) {
     return recent.add(service);
   }
 
-  /** Returns the used services of a view, as in {@code shop/web}. */
+  /**
+   * Returns the services of a view that this node depends on, by names such as {@code shop/web}.
+   */
   SortedMap<String, Use> in(View view, long now) {
     for (String service : List.copyOf(recent)) {
       recent.remove(service);

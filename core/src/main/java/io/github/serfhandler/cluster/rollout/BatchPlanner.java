@@ -10,29 +10,23 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Who is in the next turn. Immutable.
- *
- * <p>The nodes come in the order of their {@link Window#position positions}. A turn has at most one
- * node more than all turns before it together: 1, 2, 4, 8 and so on. It never has more than a
- * quarter of the instances of any service, except that one node is always allowed. So a service
- * with three instances gets three turns, and one with a hundred never misses more than 25.
- *
- * <p>Only instances in use count: the restart of one that is down takes nothing away. If a service
- * has one in use and others that are down, it {@link #isLast waits} for one of them. If all are
- * down, all count.
+ * Chooses the nodes for the next batch of a rolling update. Immutable.
+ * <p>Nodes are updated in the order of their {@link Window#position positions}. A batch has at most one node more than all previous batches together: 1, 2, 4, 8 and so on. It never contains more than a quarter of the instances of any service, except that one node is always allowed. A service with three instances therefore needs three batches, and a service with a hundred never loses more than 25 at a time.
+ * <p>Only instances in rotation are counted, because restarting an instance that is down removes no capacity. If a service has one instance in rotation and others that are down, the update {@link #isLast waits} for one of those to recover. If all instances are down, all are counted.
  */
 final class BatchPlanner {
-  /** One of so many may be out of use: in a turn, or because its node is missing. */
+  /**
+   * One in this many instances may be out of rotation, either in a batch or because its node is missing.
+   */
   static final int SHARE = 4;
 
   private final Map<String, Integer> inUse;
   private final Map<String, Integer> down;
 
   /**
-   * A node in the order. Immutable.
-   *
-   * @param services its services that are in use, one entry for each instance
-   * @param down the others
+   * A node and its position in the update order. Immutable.
+   * @param services the services of the node's instances that are in rotation, one entry per instance
+   * @param down the services of the node's other instances
    */
   record Place(String node, String position, List<String> services, List<String> down) {
     Place {
@@ -40,14 +34,18 @@ final class BatchPlanner {
       down = List.copyOf(down);
     }
 
-    /** Returns this with all instances in use. */
+    /**
+     * Returns a copy in which all instances are in rotation.
+     */
     Place inUse() {
       List<String> all = Stream.concat(services.stream(), down.stream()).toList();
       return new Place(node, position, all, List.of());
     }
   }
 
-  /** Counts the services of all nodes that take part. */
+  /**
+   * Creates a planner for the given participating nodes.
+   */
   BatchPlanner(Collection<Place> all) {
     inUse = count(all.stream().flatMap(place -> place.services().stream()));
     down = count(all.stream().flatMap(place -> place.down().stream()));
@@ -59,7 +57,9 @@ final class BatchPlanner {
     return counts;
   }
 
-  /** Returns how many instances of each service a restart of the node takes away. */
+  /**
+   * Returns how many instances of each service are unavailable while the node restarts.
+   */
   private Map<String, Integer> loss(Place place) {
     return count(
         Stream.concat(
@@ -67,7 +67,9 @@ final class BatchPlanner {
             place.down().stream().filter(service -> !inUse.containsKey(service))));
   }
 
-  /** Returns whether a node has the only instances of a service in use, and others are down. */
+  /**
+   * Returns whether a node has the only instances of a service that are in rotation, while instances on other nodes are down.
+   */
   boolean isLast(Place place, String service) {
     int own = Collections.frequency(place.services(), service);
     return own > 0
@@ -75,22 +77,25 @@ final class BatchPlanner {
         && Collections.frequency(place.down(), service) < down.getOrDefault(service, 0);
   }
 
-  /** Returns the same for any service. */
+  /**
+   * Returns whether a node has the last instances in rotation of any of its services, while others are down.
+   */
   boolean isLast(Place place) {
     return place.services().stream().anyMatch(service -> isLast(place, service));
   }
 
   /**
-   * Returns the nodes of the next turn.
-   *
-   * @param waiting the nodes without the version, in order
-   * @param having how many nodes have it
+   * Returns the nodes of the next batch.
+   * @param waiting the nodes that do not have the new version, in update order
+   * @param having the number of nodes that have the new version
    */
   List<Place> next(List<Place> waiting, int having) {
     return first(waiting, having + 1);
   }
 
-  /** Returns who may restart together, from the beginning of a list. */
+  /**
+   * Returns the longest prefix of {@code places}, up to {@code most} nodes, that may restart together.
+   */
   List<Place> first(List<Place> places, int most) {
     List<Place> turn = new ArrayList<>();
     Map<String, Integer> taken = new HashMap<>();
@@ -116,9 +121,8 @@ final class BatchPlanner {
   }
 
   /**
-   * Returns how many turns these nodes need if all goes well.
-   *
-   * @param takesPart the others only take room in a turn that has begun before them
+   * Returns how many batches the waiting nodes need if nothing fails.
+   * @param takesPart selects the participating nodes; other nodes never start a batch, but take up room in one that has started
    */
   int count(List<Place> waiting, Predicate<Place> takesPart, int having) {
     int turns = 0;

@@ -15,23 +15,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a publisher asks the nodes again and again while a version is on its way: the query {@code
- * config_turn}. Immutable. The payload has the members of {@code config_updated}, and {@code t}
- * (the window), {@code n} (the turn), {@code f} and {@code i} (the publisher), {@code w} (the
- * timeout in seconds), {@code d} and {@code m} (how many of all nodes have the version). A message
- * that lends the version to nobody has its hash {@code h} in place of the content, and so has each
- * one about a content that is too long: the nodes fetch it from {@code f}.
- *
- * @param version a deletion stands for any content with this number, to end its rollout
- * @param content the content of the version; empty in a message that lends it to nobody, or if
- *     nodes have to fetch it
- * @param window who may take it, and who keeps it
- * @param turn the number of the turn, from 1; 0 for a question
- * @param from the node where it is published, for people and to fetch the content
- * @param publisher tells two publishers of the same version from each other
- * @param timeout how long a node may take until all works
- * @param having how many nodes have the version, for people
- * @param nodes how many nodes take part; 0 if that is not known
+ * The Serf query {@code config_turn}, which the publisher sends repeatedly to drive a rolling update. Immutable.
+ * <p>The payload has the JSON fields of {@code config_updated}, plus {@code t} (the window), {@code n} (the batch), {@code f} and {@code i} (the publisher), {@code w} (the timeout in seconds), and {@code d} and {@code m} (the number of updated nodes and of all nodes). If the message stages the version on no node, or the content is too long, the hash {@code h} replaces the content. Nodes fetch a long content from {@code f}.
+ * @param version the version; a deletion matches any content with this number and is used to abort its rolling update
+ * @param content the content of the version; empty if the message stages it on no node or nodes must fetch it
+ * @param window which nodes may stage the version, and which keep it
+ * @param turn the batch number, starting at 1; 0 for a status request
+ * @param from the publishing node, for display and for fetching the content
+ * @param publisher an ID that distinguishes two publishers of the same version
+ * @param timeout how long a node may take to become healthy
+ * @param having the number of nodes that have the version, for display
+ * @param nodes the number of participating nodes; 0 if unknown
  */
 public record BatchQuery(
     Key key,
@@ -51,7 +45,9 @@ public record BatchQuery(
   private static final int MAX_TURN = 10_000;
   private static final long MAX_TIMEOUT_SECONDS = 24 * 3600;
 
-  /** Checks the values, which can come from any member. */
+  /**
+   * Validates the values, which any member may have sent.
+   */
   public BatchQuery {
     boolean isValid =
         turn >= 0
@@ -64,32 +60,38 @@ public record BatchQuery(
     }
   }
 
-  /** Returns how far the version is. */
+  /**
+   * Returns the progress of the rolling update.
+   */
   RolloutProgress progress() {
     return new RolloutProgress(key, version.number(), having, nodes, from, window.isReturn());
   }
 
-  /** Returns whether this is about a version: who ends a rollout only needs to know its number. */
+  /**
+   * Returns whether this query refers to the given version. A query that aborts a rolling update matches by number alone.
+   */
   boolean isAbout(Version other) {
     return version.equals(other) || (version.deleted() && version.number() == other.number());
   }
 
-  /** Returns whether a node that has to read the version must fetch its content. */
+  /**
+   * Returns whether a node that needs the content must fetch it from the publisher.
+   */
   boolean isOffered() {
     return content.isEmpty() && !version.deleted() && window.needsContent();
   }
 
-  /** Returns this message with the content that the node has fetched. */
+  /**
+   * Returns a copy with the content that the node has fetched.
+   */
   BatchQuery withContent(JsonObject fetched) {
     return new BatchQuery(
         key, version, Optional.of(fetched), window, turn, from, publisher, timeout, having, nodes);
   }
 
   /**
-   * Returns this message once for each key of its {@link ChangeSet}. One about several keys names
-   * them only in its content, so without that there are none.
-   *
-   * @throws RejectedException if the set is not valid
+   * Returns one query for each key of the {@link ChangeSet}. A multi-key query names its keys only in its content, so the result is empty if the content is missing.
+   * @throws RejectedException if the change set is invalid
    */
   List<BatchQuery> parts() {
     if (!ChangeSet.isSeveral(key)) {
@@ -114,12 +116,16 @@ public record BatchQuery(
         nodes);
   }
 
-  /** Returns the version as an update; only if this has its content. */
+  /**
+   * Returns the version as an update. The content must be present.
+   */
   Update update() {
     return Update.of(key, version.number(), content.orElseThrow());
   }
 
-  /** Returns what the publisher signs beside the version, so that nobody else can widen a turn. */
+  /**
+   * Returns the text that the publisher signs together with the version, so that no other member can widen a batch.
+   */
   public String signedText() {
     return window + ", " + turn;
   }
@@ -149,9 +155,8 @@ public record BatchQuery(
   }
 
   /**
-   * A message as it came. Immutable.
-   *
-   * @param signature over the version and {@link #signedText}
+   * A query as it was received, with its signature. Immutable.
+   * @param signature the signature over the version and {@link #signedText}
    */
   record Signed(BatchQuery query, Optional<String> signature) {}
 

@@ -13,18 +13,13 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What a node says about a lent version. Immutable.
- *
- * @param usesKey whether a file or a rule of the node uses the key, and its services work
- * @param turn the turn in which it got the version; 0 if it does not have it, or not for all keys
- *     that go together
- * @param seconds for how long all has worked, with the lent version or, once it was given back,
- *     with the old one; -1 if something does not work yet
- * @param reason what does not work, also if it did not before, or why the node rejects the version
- *     or has given it back; which service is drained if it could have the version; may be empty
- * @param isFaulty whether the node has had this content, and it did not work or somebody has taken
- *     it back
- * @param isNew whether no value of the key is published on the node
+ * A node's response to a {@link BatchQuery}: the state of the staged version on that node. Immutable.
+ * @param usesKey whether a file or a rule on the node uses the key and the node's services are healthy
+ * @param turn the batch in which the node staged the version; 0 if it has not staged it, or only for some keys of a change set
+ * @param seconds how long the node has been healthy with the staged version or, after a rollback, with the old version; -1 if it is not healthy yet
+ * @param reason what is unhealthy (even if it was unhealthy before), why the node rejected or rolled back the version, or, if the node is ready, which service is drained; may be empty
+ * @param isFaulty whether this content has previously failed on the node or was rolled back manually
+ * @param isNew whether the node has no published value for the key
  */
 public record BatchResponse(
     State state,
@@ -34,25 +29,43 @@ public record BatchResponse(
     String reason,
     boolean isFaulty,
     boolean isNew) {
-  /** Whether a node has the version. */
+  /**
+   * The state of the version on the node.
+   */
   public enum State {
-    /** It accepts the version and does not have it. */
+    /**
+     * The node accepts the version but has not staged it.
+     */
     READY,
-    /** It has the version from another publisher, which may have ended. */
+    /**
+     * The node has staged the version for another publisher, which may have exited.
+     */
     BUSY,
-    /** It does not have the content yet, which is too long for a message. */
+    /**
+     * The node is still fetching the content, which is too long for a message.
+     */
     FETCHING,
-    /** It does not accept the version. */
+    /**
+     * The node rejects the version.
+     */
     REJECTED,
-    /** It has a newer version, or another one is on its way. */
+    /**
+     * The node has a newer version, or the rolling update of another version is in progress.
+     */
     OTHER,
-    /** It has the version. */
+    /**
+     * The node has staged the version.
+     */
     LENT,
-    /** It had the version, and never takes it again. */
+    /**
+     * The node has rolled the version back and will never stage it again.
+     */
     RETURNED
   }
 
-  /** The state of several keys together is the last one of these. */
+  /**
+   * The states in ascending order of severity. A change set has the most severe state of its keys.
+   */
   private static final List<State> SEVERITY =
       List.of(
           State.READY,
@@ -65,24 +78,28 @@ public record BatchResponse(
 
   private static final int MAX_REASON = 300;
 
-  /** How an answer begins with which a node rejects any message. */
+  /**
+   * The prefix of the generic error response with which a node rejects any message.
+   */
   private static final String ERROR = "error: ";
 
-  /** Limits the length of the reason, so that an answer fits. */
+  /**
+   * Shortens the reason so that the response fits Serf's size limit.
+   */
   public BatchResponse {
     reason = SafeText.shorten(SafeText.replace(reason, ' '), MAX_REASON);
   }
 
-  /** Creates one about a content without a known fault, and a key that has a value. */
+  /**
+   * Creates a response for a content with no known fault and a key that already has a value.
+   */
   public BatchResponse(State state, boolean usesKey, int turn, long seconds, String reason) {
     this(state, usesKey, turn, seconds, reason, false, false);
   }
 
   /**
-   * Joins the answers about the keys of a {@link ChangeSet}: the worst one counts.
-   *
-   * @param answers at least one, by the names of the keys, which a reason begins with; the name of
-   *     the only key of a set is empty
+   * Combines the responses for the keys of a {@link ChangeSet}. The worst response takes precedence.
+   * @param answers at least one response, by key name. The name is prefixed to the reason; it is empty if the set has only one key
    */
   static BatchResponse join(Map<String, BatchResponse> answers) {
     Map.Entry<String, BatchResponse> worst =
@@ -107,36 +124,48 @@ public record BatchResponse(
         answers.values().stream().allMatch(BatchResponse::isNew));
   }
 
-  /** Returns whether the node has the version of some keys that go together, but not of all. */
+  /**
+   * Returns whether the node has staged the version for only some keys of a change set.
+   */
   boolean hasPart() {
     return state == State.LENT && turn == 0;
   }
 
-  /** Returns this with the service that is drained, if the node could have the version. */
+  /**
+   * Returns a copy with the drained service as its reason, if the state is {@code READY} and there is no other reason.
+   */
   BatchResponse withDrained(String service) {
     return state == State.READY && reason.isEmpty()
         ? new BatchResponse(state, usesKey, turn, seconds, service, isFaulty, isNew)
         : this;
   }
 
-  /** Returns the same if something does not work yet that the node does not know of. */
+  /**
+   * Returns a copy that is marked as not healthy yet, for a reason that the node itself does not know.
+   */
   BatchResponse pending(String why) {
     return new BatchResponse(state, usesKey, turn, -1, why, isFaulty, isNew);
   }
 
-  /** Returns the same with more in its reason, if it has one. */
+  /**
+   * Returns a copy with text appended to the reason. An empty reason stays empty.
+   */
   BatchResponse adding(String more) {
     return reason.isEmpty()
         ? this
         : new BatchResponse(state, usesKey, turn, seconds, reason + "; " + more, isFaulty, isNew);
   }
 
-  /** Returns whether all has worked for so long. */
+  /**
+   * Returns whether the node has been healthy for at least the given number of seconds.
+   */
   boolean worksFor(long atLeast) {
     return seconds >= atLeast;
   }
 
-  /** Returns the payload of the answer. */
+  /**
+   * Returns the payload of the response.
+   */
   public byte[] payload() {
     return JsonObject.builder()
         .put("turn", state.name().toLowerCase(Locale.ROOT))
@@ -152,9 +181,8 @@ public record BatchResponse(
   }
 
   /**
-   * Parses an answer.
-   *
-   * @throws RejectedException if it is none, for example because another program has answered
+   * Parses a response.
+   * @throws RejectedException if it is invalid, for example because another program responded
    */
   public static BatchResponse parse(byte[] payload) {
     String text = new String(payload, StandardCharsets.UTF_8);

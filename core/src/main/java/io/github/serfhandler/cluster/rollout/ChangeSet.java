@@ -10,31 +10,33 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What goes from node to node in one rollout: new values for one or more keys of a product.
- * Immutable.
- *
- * <p>A message is about one version of one key, so a set {@link #asUpdate travels as one update}. A
- * set of one is its update. A larger one is a version of a key of its own, whose content has the
- * values by the names of the keys: {@code {"db": {"port": 5433}, "web": {}}}. That is never
- * published; the keys are, all with its number.
- *
- * @param updates of different keys
+ * New values for one or more keys of a product that are deployed in a single rolling update. Immutable.
+ * <p>A message refers to one version of one key, so a set is {@link #asUpdate sent as one update}. A set with one key is sent as that key's update. A larger set is sent as a version of a synthetic key whose content maps key names to values: {@code {"db": {"port": 5433}, "web": {}}}. The synthetic key is never published. The individual keys are, each with the version number of the set.
+ * @param updates the updates, each for a different key
  */
 record ChangeSet(List<Update> updates) {
-  /** Any member can send a set, and a node remembers something about each key. */
+  /**
+   * Maximum number of keys in a set. Any member can send a set, and a node keeps state for each key.
+   */
   static final int MAX_KEYS = 500;
 
-  /** The key for several ones in a message, which earlier versions reject, as it is not legal. */
+  /**
+   * The name of the synthetic key in messages. It is not a legal name, so earlier releases reject it.
+   */
   private static final String WIRE_NAME = "+";
 
-  /** The same in files. */
+  /**
+   * The name of the synthetic key in files.
+   */
   private static final String NAME = "keys.that.change.together";
 
   ChangeSet {
     updates = List.copyOf(updates);
   }
 
-  /** Returns whether a key stands for several ones. */
+  /**
+   * Returns whether a key is the synthetic key of a multi-key set.
+   */
   static boolean isSeveral(Key key) {
     return key.name().equals(NAME);
   }
@@ -50,9 +52,8 @@ record ChangeSet(List<Update> updates) {
   }
 
   /**
-   * Returns the update that stands for this set, which must not be empty.
-   *
-   * @throws RejectedException if the values are too long together
+   * Returns the single update that represents this set. The set must not be empty.
+   * @throws RejectedException if the combined values are too long
    */
   Update asUpdate(long number) {
     if (updates.size() == 1) {
@@ -64,9 +65,8 @@ record ChangeSet(List<Update> updates) {
   }
 
   /**
-   * Returns the set that an update of the key for several ones stands for.
-   *
-   * @throws RejectedException if it is not valid
+   * Returns the set that an update of the synthetic key represents.
+   * @throws RejectedException if the update is invalid
    */
   static ChangeSet ofSeveral(Update update) {
     JsonObject content = update.content().orElseThrow();

@@ -13,9 +13,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Whether a change of the configuration works on this node: files are rendered, checked and
- * replaced, reloads and commands have succeeded, and then each health check has passed. Needs no
- * Serf agent. Thread-safe.
+ * Observes whether a configuration change succeeds on this node: files are rendered, validated and replaced, reloads and commands succeed, and then every health check passes. Needs no Serf agent. Thread-safe.
  */
 public final class NodeEffects {
   private final ManagedFiles files;
@@ -23,9 +21,8 @@ public final class NodeEffects {
   private final LocalServices services;
 
   /**
-   * Creates it.
-   *
-   * @param hasRule whether a command runs after a change of a key
+   * Creates an observer for the local files and services.
+   * @param hasRule tests whether a command runs after a key changes
    */
   public NodeEffects(ManagedFiles files, Predicate<Key> hasRule, LocalServices services) {
     this.files = files;
@@ -34,14 +31,15 @@ public final class NodeEffects {
   }
 
   /**
-   * Returns whether this node can prove that a change of the key works: a file or a rule uses it,
-   * and all services are in use and work.
+   * Returns whether this node can verify a change of the key: a file or a rule uses the key, and all local services are healthy and in rotation.
    */
   boolean proves(Key key) {
     return (hasRule.test(key) || files.shows(key.toString())) && doubt().isEmpty();
   }
 
-  /** Returns a service that somebody has taken out of use; else empty. */
+  /**
+   * Returns a message that names a drained service; empty if there is none.
+   */
   String drained() {
     return services.services().stream()
         .filter(ServiceState::drained)
@@ -50,7 +48,9 @@ public final class NodeEffects {
         .orElse("");
   }
 
-  /** Returns a service that does not work or is not in use, and so proves nothing; else empty. */
+  /**
+   * Returns a message that names an unhealthy or drained service, which cannot verify a change; empty if there is none.
+   */
   private String doubt() {
     for (ServiceState service : services.services()) {
       if (service.drained()) {
@@ -62,7 +62,9 @@ public final class NodeEffects {
     return "";
   }
 
-  /** Returns the effects of a change that follows now. */
+  /**
+   * Starts observing a change that is about to be applied.
+   */
   Change before(Key key) {
     HealthGate proof = services.proof();
     Set<String> broken = new HashSet<>(proof.brokenBefore());
@@ -75,8 +77,7 @@ public final class NodeEffects {
   }
 
   /**
-   * Returns the effects of a change that an earlier process has made.
-   *
+   * Resumes observing a change that an earlier process applied.
    * @param brokenBefore see {@link Change#brokenBefore}
    */
   Change earlier(Key key, Set<String> brokenBefore) {
@@ -84,14 +85,14 @@ public final class NodeEffects {
   }
 
   /**
-   * What does not work. Immutable.
-   *
-   * @param reason one line without configuration; empty if all works. With {@link Effects#WORK},
-   *     what did not work before
+   * The observed outcome of a change. Immutable.
+   * @param reason a one-line description of what is unhealthy, without configuration values; empty if all is healthy. With {@link Effects#WORK}, it describes what was already unhealthy before the change
    */
   record Observation(Effects effects, String reason) {}
 
-  /** The effects of one change. What did not work before does not count. Not thread-safe. */
+  /**
+   * Tracks the effects of one change. Failures that existed before the change are ignored. Not thread-safe.
+   */
   final class Change {
     private final String key;
     private final Set<String> brokenBefore;
@@ -105,25 +106,30 @@ public final class NodeEffects {
       files.takesTurns(key, true);
     }
 
-    /** Returns what does not count: checks, and the reason why files could not be made. */
+    /**
+     * Returns the pre-existing failures that are ignored: failing checks, and the reason why files could not be generated.
+     */
     Set<String> brokenBefore() {
       return brokenBefore;
     }
 
     /**
-     * The change is undone now. What it has broken counts until it works again, since it is out of
-     * use until then.
+     * Records that the change was rolled back. Whatever it broke still counts as a failure until it recovers, because it is out of rotation until then.
      */
     void undone() {
       isDone = false;
     }
 
-    /** Its effects are not of interest any more. */
+    /**
+     * Stops observing the change.
+     */
     void end() {
       files.takesTurns(key, false);
     }
 
-    /** Returns what a check says that has worked before: what a reload prints may hold secrets. */
+    /**
+     * Returns the output of a check that started failing with the change. It is reported instead of a reload's output, which may contain secrets.
+     */
     private String brokenSince() {
       return services.checks().stream()
           .filter(check -> proof.brokenBefore().isEmpty())
@@ -138,7 +144,7 @@ public final class NodeEffects {
       if (progress.hasFailed() && !brokenBefore.contains(progress.reason())) {
         return new Observation(Effects.FAILED, progress.reason() + brokenSince());
       }
-      // Later the same files may follow other changes of the cluster.
+      // File progress only matters until the change is done. Later, the same files may be updated for other changes in the cluster.
       if (!isDone && !progress.isDone() && !progress.hasFailed()) {
         return new Observation(Effects.PENDING, progress.reason());
       }

@@ -36,38 +36,47 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's part in all rollouts: answers their messages, uses lent versions and gives them back.
- * Thread-safe. The thread {@code config-turns} looks every second whether a lent version works, and
- * whether its publisher is still there. It needs neither the Serf agent nor other nodes for that.
+ * The participant side of all rolling updates on this node: responds to batch queries, stages versions and rolls them back. Thread-safe. The thread {@code config-turns} checks every second whether each staged version is healthy and whether its publisher is still sending queries. That check needs neither the Serf agent nor other nodes.
  */
 public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   private static final long STEP_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** A member can name any key; those without a lent version are forgotten first. */
+  /**
+   * Maximum number of tracked keys, since a member can name any key. Keys without a staged version are evicted first.
+   */
   private static final int MAX_KEYS = 1000;
 
-  /** How long a problem is shown after this node has gone back. */
+  /**
+   * How long a problem is shown after this node has rolled a version back.
+   */
   private static final long FAILURE_NANOS = Duration.ofMinutes(10).toNanos();
 
   private static final long SILENCE_NANOS = RolloutParticipant.SUCCESSION.toNanos();
 
-  /** The publisher does not say when all have gone back, but asks no more. */
+  /**
+   * How long a rollback is shown as in progress after the last query. The publisher does not announce the end of a rollback; it just stops querying.
+   */
   private static final long RETURN_NANOS = Rollout.ROUND.multipliedBy(2).toNanos();
 
-  /** Until then, who asks again has not been accepted by all. */
+  /**
+   * A publisher that repeats its initial query within this time has not yet been accepted by all nodes.
+   */
   private static final long ASKED_AGAIN_NANOS =
       Rollout.ROUND.multipliedBy(3).dividedBy(4).toNanos();
 
-  /** Until then, a version that all nodes accept is in its first turn. */
+  /**
+   * The time within which a version that all nodes accept reaches its first batch.
+   */
   private static final long FIRST_TURN_NANOS = Rollout.ROUND.multipliedBy(3).toNanos();
 
   /**
-   * How long a node takes no version after its start: until then it may not know what was taken
-   * back, see {@link RolloutEnd}.
+   * How long after startup a node stages no version, because it may not yet know which versions were rolled back; see {@link RolloutEnd}.
    */
   private static final long START_NANOS = Duration.ofSeconds(10).toNanos();
 
-  /** How long an offered content is kept after the last message about it. */
+  /**
+   * How long fetched content is kept after the last message about it.
+   */
   private static final long KEEP_NANOS = RolloutParticipant.SILENCE.toNanos();
 
   private final Replica replica;
@@ -83,52 +92,74 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
 
   private final AtomicLong failures = new AtomicLong();
 
-  // For readers that must not wait for the files.
+  // Copies for readers that must not block on file I/O.
   private volatile List<RolloutProgress> progress = List.of();
   private volatile List<Problem> problems = List.of();
 
-  /** The rollout of one key on this node. */
+  /**
+   * The state of one key's rolling update on this node.
+   */
   private static final class KeyRollout {
     final RolloutParticipant turn;
 
-    /** The last change of the key; null before the first, and once it works after a return. */
+    /**
+     * The last change of the key; null before the first change, and once the node is healthy again after a rollback.
+     */
     NodeEffects.@Nullable Change change;
 
-    /** The last version that was checked, and why it is rejected; empty if it is not. */
+    /**
+     * The last version that was validated. The next fields hold its publisher and the reason for its rejection, which is empty if it was accepted.
+     */
     @Nullable Version checked;
 
     String checkedFor = "";
 
     String rejection = "";
 
-    /** What the last message has said; null if it is over. */
+    /**
+     * The progress according to the last message; null if the rolling update has ended.
+     */
     @Nullable RolloutProgress progress;
 
-    /** What this node has accepted last, before anything was said about turns; null for nothing. */
+    /**
+     * The version that this node last accepted before any batch had started; null if there is none.
+     */
     @Nullable RolloutProgress accepted;
 
     long acceptedAt;
 
-    /** When the last message came. */
+    /**
+     * When the last message arrived.
+     */
     long heardAt;
 
-    /** Why this node has given the last version back; empty if somebody said so. */
+    /**
+     * Why this node rolled the last version back; empty if it was told to.
+     */
     String failure = "";
 
     long failedAt;
 
-    /** The published version at the last look, if there was a look. */
+    /**
+     * The published version at the last check; only valid if {@code isKnown}.
+     */
     @Nullable Version lastPublished;
 
     boolean isKnown;
 
-    /** Why the published version could not be written last time; empty if it could. */
+    /**
+     * Why the last attempt to restore the published version failed; empty if it succeeded.
+     */
     String storeProblem = "";
 
-    /** When an offered content was last of use, which this node may keep; null for none. */
+    /**
+     * When fetched content that this node may be keeping was last needed; null if there is none.
+     */
     @Nullable Long offeredAt;
 
-    /** Why the content could not be fetched last time; empty before. */
+    /**
+     * Why the last attempt to fetch the content failed; empty if none has failed.
+     */
     volatile String fetchProblem = "";
 
     KeyRollout(RolloutParticipant turn) {
@@ -143,13 +174,11 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     }
 
     /**
-     * Returns the version of this key for which another key has to wait; null if there is none. If
-     * two begin together, some nodes hear of one first, some of the other. Then both ask again, and
-     * the first name goes on.
+     * Returns the rolling update of this key for which another key must wait; null if there is none. If two rolling updates start at the same time, nodes hear of them in different orders. Both publishers then retry, and the key whose name sorts first proceeds.
      */
     @Nullable RolloutProgress waitsFor(Key key, Key other, long now) {
       LentVersion lent = turn.lent();
-      if (lent != null && turn.isLent()) { // Perhaps nobody leads it any more.
+      if (lent != null && turn.isLent()) { // The rolling update may have lost its coordinator.
         return new RolloutProgress(key, lent.version().number(), 1, 0, lent.from(), false);
       } else if (progress != null || accepted == null) {
         return progress == null || progress.isReturn() ? null : progress;
@@ -160,7 +189,9 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
           : null;
     }
 
-    /** Forgets what nobody has to know any more. */
+    /**
+     * Discards state that has become obsolete.
+     */
     void forget(@Nullable Version published, long now) {
       turn.published(published);
       boolean isOver =
@@ -169,7 +200,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       if (isOver || now - heardAt >= (isReturn ? RETURN_NANOS : SILENCE_NANOS)) {
         progress = null;
       }
-      // A publication without turns can have a lower number than what was taken back.
+      // A version published without a rolling update can have a lower number than the rolled-back one.
       boolean isReplaced = isKnown && !Objects.equals(published, lastPublished);
       if (turn.lent() == null || turn.isLent() || isReplaced || now - failedAt >= FAILURE_NANOS) {
         failure = "";
@@ -201,7 +232,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
                         .formatted(key.product(), key.name()))
                 .naming(key.toString()));
       } else if (!failure.isEmpty()) {
-        // Afterwards it is history: what still does not work is a problem of its own.
+        // A completed rollback is only a note. Anything that is still unhealthy is reported separately.
         Severity severity = turn.isGoingBack(now) ? Severity.WARNING : Severity.NOTE;
         problems.add(
             Problem.of(severity, ProblemCode.ROLLOUT_ROLLED_BACK, name + "was taken back")
@@ -214,9 +245,8 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   }
 
   /**
-   * Creates it with the lent versions that an earlier process has left, and starts its thread.
-   *
-   * @param nanoTime as {@link System#nanoTime}
+   * Restores the staged versions that an earlier process left behind, and starts the thread.
+   * @param nanoTime a time source like {@link System#nanoTime}
    */
   public NodeRollouts(
       Replica replica, NodeEffects effects, Clock clock, LongSupplier nanoTime, Logger log)
@@ -243,7 +273,8 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       for (Map.Entry<Key, LentVersion> lent : replica.store().lent().entrySet()) {
         restore(lent.getKey(), lent.getValue());
       }
-      for (Key key : replica.store().offered()) { // Of an earlier process, or a command.
+      // Content left behind by an earlier process or by a command.
+      for (Key key : replica.store().offered()) {
         keys.computeIfAbsent(key, name -> new KeyRollout(new RolloutParticipant())).offeredAt =
             nanoTime.getAsLong();
       }
@@ -265,7 +296,8 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     }
     keys.put(key, known);
     if (known.turn.due(now) == Action.GIVE_BACK) {
-      giveBack(key, known); // Before files are rendered from it, and programs started with them.
+      // Roll back before files are rendered from the version and programs are started with them.
+      giveBack(key, known);
     }
   }
 
@@ -290,8 +322,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   }
 
   /**
-   * Returns a message about several keys with its content, if this node has got that. Only some
-   * messages have it, so this node keeps it until the publisher is silent.
+   * Adds the content to a multi-key query if this node has it. Only some messages carry the content, so the node keeps it until the publisher goes silent.
    */
   @GuardedBy("this")
   private BatchQuery withKeptContent(BatchQuery query) throws InterruptedException {
@@ -310,13 +341,15 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     return kept.map(query::withContent).orElse(query);
   }
 
-  /** Answers a message for each key of its {@link ChangeSet}; null if nobody needs an answer. */
+  /**
+   * Handles a query for each key of its {@link ChangeSet} and combines the responses; returns null if no response is needed.
+   */
   @GuardedBy("this")
   private @Nullable BatchResponse answer(BatchQuery query, String self)
       throws InterruptedException {
     List<BatchQuery> parts = query.parts();
     Set<Key> together = parts.stream().map(BatchQuery::key).collect(Collectors.toSet());
-    // Its place is better if this node can prove that one of the keys works.
+    // The node comes earlier in the update order if it can verify a change of one of the keys.
     String place = Window.position(self, query.key(), together.stream().anyMatch(effects::proves));
     if (parts.isEmpty()) { // This node has none of the versions.
       return query.isOffered()
@@ -335,10 +368,9 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   }
 
   /**
-   * Answers a message about a key.
-   *
-   * @param together the keys that go from node to node with it
-   * @param ended the last number with which they were taken back as a set; -1 if they were not
+   * Handles a query for a single key.
+   * @param together all keys of the change set
+   * @param ended the last version number with which the set was rolled back; -1 if it never was
    */
   @GuardedBy("this")
   private @Nullable BatchResponse answer(
@@ -369,7 +401,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     } else {
       answer = hear(known, query, published, place, together);
     }
-    // New keys of a store can go out at once, one after the other.
+    // New keys from a source may be published in quick succession, so they do not block other keys.
     if (isFirst(query) && answer != null && answer.state() == State.READY && !answer.isNew()) {
       known.accept(query.progress(), nanoTime.getAsLong());
     }
@@ -377,8 +409,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   }
 
   /**
-   * Returns why a version must not begin now; empty if it may. Two keys of a product that are on
-   * their way at the same time, forward or back, could restart more of a service than a turn may.
+   * Returns why a rolling update must not start now; empty if it may. Concurrent updates or rollbacks of two keys of one product could restart more instances of a service than one batch allows.
    */
   @GuardedBy("this")
   private String other(BatchQuery query, Set<Key> together) throws InterruptedException {
@@ -406,7 +437,9 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     return "";
   }
 
-  /** Returns whether somebody asks before the first turn, and not to end a rollout. */
+  /**
+   * Returns whether this is the initial query before the first batch, and not a request to abort.
+   */
   private static boolean isFirst(BatchQuery query) {
     return query.having() == 0 && query.window().keep() == null && !query.version().deleted();
   }
@@ -436,7 +469,9 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     return known.turn.answer(query, published, nanoTime.getAsLong());
   }
 
-  /** Has the content fetched; the publisher repeats its message until it is here. */
+  /**
+   * Starts fetching the content. The publisher repeats its query until the content has arrived.
+   */
   private @Nullable BatchResponse fetch(KeyRollout known, BatchQuery query, String place) {
     replica.fetchOffered(
         query.key(), query.version(), query.from(), problem -> known.fetchProblem = problem);
@@ -455,7 +490,9 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     return replica.store().newest(key).orElse(null);
   }
 
-  /** Returns why this node does not accept a version; checks it once for each publisher. */
+  /**
+   * Returns why this node rejects a version; empty if it accepts it. The version is validated once per publisher.
+   */
   private String rejection(KeyRollout known, BatchQuery query) throws InterruptedException {
     boolean isChecked =
         query.version().equals(known.checked) && query.publisher().equals(known.checkedFor);
@@ -516,7 +553,9 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     }
   }
 
-  /** Looks at all lent versions, and returns the nanoseconds until the next call. */
+  /**
+   * Checks all staged versions, and returns the nanoseconds until the next call.
+   */
   synchronized long step() throws InterruptedException {
     boolean isBusy = false;
     List<RolloutProgress> heard = new ArrayList<>();
@@ -578,12 +617,16 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     return progress;
   }
 
-  /** Returns the rollouts that hang, and those that have failed here in the last ten minutes. */
+  /**
+   * Returns problems for stalled rolling updates and for those that failed on this node in the last ten minutes.
+   */
   public List<Problem> problems() {
     return problems;
   }
 
-  /** Adds how many versions are on their way, and how many have failed here. */
+  /**
+   * Adds metrics for the rolling updates that are in progress and those that failed on this node.
+   */
   public void collect(MetricSink sink) {
     sink.gauge(
         "serf_handler_config_rollouts",
@@ -595,7 +638,9 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
         failures.get());
   }
 
-  /** Returns the lent versions that this node uses now. */
+  /**
+   * Returns the versions that are currently staged on this node.
+   */
   public synchronized Map<Key, LentVersion> lent() {
     Map<Key, LentVersion> lent = new HashMap<>();
     keys.forEach(
@@ -607,7 +652,9 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     return lent;
   }
 
-  /** Ends the thread. The lent versions stay in use; the next process goes on. */
+  /**
+   * Stops the thread. Staged versions stay in effect, and the next process resumes them.
+   */
   @Override
   public void close() {
     worker.close();

@@ -20,8 +20,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes of a product while a {@link Rollout} brings them a version: what each has said, who may
- * be in the next turn, and why nobody may. Not thread-safe.
+ * The nodes of a product during a {@link Rollout}: their last responses, the candidates for the next batch, and anything that blocks it. Not thread-safe.
  */
 final class Peers {
   static final Comparator<Place> ORDER = Comparator.comparing(Place::position);
@@ -33,21 +32,29 @@ final class Peers {
     List<String> services = List.of();
     List<String> down = List.of();
 
-    /** Whether it has never answered. */
+    /**
+     * Whether the node has never responded.
+     */
     boolean isNew = true;
 
     boolean hasOnlySerf;
 
-    /** How often it was asked since its last answer. */
+    /**
+     * The number of queries sent to the node since its last response.
+     */
     int questions;
 
     @Nullable BatchResponse answer;
     String position = Window.LAST;
 
-    /** Whether it may have the version. */
+    /**
+     * Whether the node may have staged the version.
+     */
     boolean isOffered;
 
-    /** When it was offered, or when something was heard of it since. */
+    /**
+     * When the version was offered to the node, or when the node was last heard from after that.
+     */
     long heardAt;
 
     Peer(String name) {
@@ -58,12 +65,16 @@ final class Peers {
       return answer != null;
     }
 
-    /** Returns whether it may run serf-handler, and does not answer. */
+    /**
+     * Returns whether the node may run serf-handler but has not responded.
+     */
     boolean isSilent() {
       return isAlive && !takesPart() && !hasOnlySerf;
     }
 
-    /** Returns whether a question can bring a better answer. */
+    /**
+     * Returns whether another query may yield a better response.
+     */
     boolean isOpen() {
       return answer == null
           ? isSilent()
@@ -90,7 +101,9 @@ final class Peers {
     this.key = key;
   }
 
-  /** Takes the members that belong to the product, those that have failed included. */
+  /**
+   * Updates the list of the product's members, including failed ones.
+   */
   void update(Collection<Member> members, long now) {
     Set<String> names = new HashSet<>();
     for (Member member : members) {
@@ -104,19 +117,22 @@ final class Peers {
         peer.services = member.services();
         peer.down = member.down();
       } else {
-        List<String> last = join(peer.services, peer.down); // It may have lost its tags.
+        List<String> last = join(peer.services, peer.down); // A failed node may have lost its tags.
         peer.services = List.of();
         peer.down = last.isEmpty() ? join(member.services(), member.down()) : last;
       }
     }
-    all.keySet().retainAll(names); // Others have left in order, and give the version back.
+    // The other nodes have left gracefully and roll the version back by themselves.
+    all.keySet().retainAll(names);
   }
 
   private static List<String> join(List<String> some, List<String> others) {
     return Stream.concat(some.stream(), others.stream()).toList();
   }
 
-  /** Returns all nodes, by their names. */
+  /**
+   * Returns all nodes, sorted by name.
+   */
   Collection<Peer> all() {
     return all.values();
   }
@@ -126,12 +142,16 @@ final class Peers {
     return all.get(name);
   }
 
-  /** Returns the nodes at places that this has returned. */
+  /**
+   * Returns the nodes for places that this object returned earlier.
+   */
   List<Peer> at(List<Place> places) {
     return places.stream().map(place -> Objects.requireNonNull(all.get(place.node()))).toList();
   }
 
-  /** Returns the nodes that have not answered fewer questions than this. */
+  /**
+   * Returns the silent nodes that have been queried fewer than {@code most} times.
+   */
   List<Peer> silent(int most) {
     return all.values().stream().filter(peer -> peer.isSilent() && peer.questions < most).toList();
   }
@@ -148,7 +168,9 @@ final class Peers {
     return new BatchPlanner(all.values().stream().map(Peer::place).toList());
   }
 
-  /** Returns the nodes that would get the version only with its publication. */
+  /**
+   * Returns the nodes that would receive the version only when it is published.
+   */
   private List<Peer> missing() {
     return all.values().stream().filter(peer -> !peer.isAlive || !peer.takesPart()).toList();
   }
@@ -163,9 +185,8 @@ final class Peers {
   }
 
   /**
-   * Returns why no other node may get the version now; empty if one may.
-   *
-   * @param isFinal whether only what does not end by itself counts
+   * Returns why no further node may stage the version now; empty if nothing blocks the update.
+   * @param isFinal whether to consider only obstacles that will not resolve by themselves
    */
   Optional<String> obstacle(boolean isFinal) {
     List<Peer> missing = missing();
@@ -182,13 +203,15 @@ final class Peers {
         .findFirst();
   }
 
-  /** Describes that a node has the only instance of a service in use; empty if it has not. */
+  /**
+   * Returns a message if a node has the last instance of a service in rotation; otherwise an empty stream.
+   */
   private Stream<String> last(BatchPlanner order, Place place, String service, boolean isFinal) {
     List<Peer> others =
         all.values().stream()
             .filter(peer -> peer.down.contains(service) && !peer.name.equals(place.node()))
             .toList();
-    // The new version may repair what only fails, so such a node gets it first.
+    // The new version may fix an instance that is merely unhealthy, so that node is updated first.
     if (!order.isLast(place, service)
         || (isFinal && others.stream().anyMatch(peer -> peer.isAlive && isRepairable(peer)))) {
       return Stream.empty();
@@ -215,9 +238,7 @@ final class Peers {
   }
 
   /**
-   * Returns the nodes of the next turn. Between them may be others that have not answered yet, and
-   * take the version if they hear of it, so they count for the size of the turn. Who has the last
-   * instance of a service waits for others.
+   * Returns the nodes of the next batch. Silent nodes between them count toward the batch size, because they stage the version if they receive the query. A node with the last instance of a service in rotation waits for the others.
    */
   List<Place> choose() {
     List<Place> waiting = new ArrayList<>(places(peer -> peer.isAlive && !peer.isOffered));
@@ -235,7 +256,7 @@ final class Peers {
   }
 
   /**
-   * Returns how often {@link #choose} finds nodes if all goes well, and the silent ones stay so.
+   * Returns the number of batches that {@link #choose} will still yield, assuming that nothing fails and silent nodes stay silent.
    */
   int turnsLeft() {
     List<Place> waiting = new ArrayList<>(places(peer -> !peer.isOffered));
@@ -245,7 +266,9 @@ final class Peers {
     return order().count(waiting, known::contains, places(peer -> peer.isOffered).size());
   }
 
-  /** Returns the places that the nodes without an answer may have. */
+  /**
+   * Returns the possible positions of the nodes that have not responded.
+   */
   List<Place> silentPlaces() {
     List<Place> places = new ArrayList<>();
     for (Peer peer : all.values()) {
@@ -258,7 +281,9 @@ final class Peers {
     return places;
   }
 
-  /** Returns the position of the node before this one. */
+  /**
+   * Returns the position of the node that precedes the given one.
+   */
   String before(Place place) {
     List<Place> all = silentPlaces();
     all.addAll(places(peer -> true));
@@ -269,7 +294,9 @@ final class Peers {
         .orElse(Window.FIRST);
   }
 
-  /** Returns an order in which also those count that the version may have taken out of use. */
+  /**
+   * Returns a planner that counts all instances on updated nodes as in rotation, since the new version may be what took them out.
+   */
   BatchPlanner allInUse() {
     return new BatchPlanner(
         all.values().stream()

@@ -22,42 +22,48 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether those who use the services of a node reach them with a lent version. Not thread-safe.
- *
- * <p>A node only knows its own checks. So when nodes say that all works, the one who leads asks all
- * users about them, once for the whole turn, and passes the answers on as "does not work yet" while
- * a user is in doubt. The rollout fails if a user does not reach a node, unless it did not before
- * the turn either. A user that is silent keeps its last word; one that has never answered is waited
- * for three times, since it may run no serf-handler, unless it is known to have only Serf.
- *
- * <p>A reload that restarts the service waits for its users, too, and fails without them. What it
- * prints may hold secrets and stays on its node. So the users are also asked about a node that has
- * not worked for ten seconds, and what they say is added if it gives the version back.
+ * Verifies during a rolling update that consumers can still reach the services of a node that has staged the version. Not thread-safe.
+ * <p>A node only knows the results of its own health checks. When nodes report that they are healthy, the coordinator therefore queries all consumers about them, once for the whole batch. While a consumer cannot confirm reachability, the node's response is passed on as "not healthy yet". The rolling update fails if a consumer cannot reach a node, unless that failure predates the batch. If a consumer does not respond, its last response still applies. A consumer that has never responded may not run serf-handler, so it is waited for only three times, and not at all if it is known to run only Serf.
+ * <p>A reload that restarts a service also waits for the consumers and fails if they cannot reach it. The reload's output may contain secrets and stays on its node. The consumers are therefore also queried about a node that has been unhealthy for ten seconds, and their responses are added to the reason if the node rolls back.
  */
 final class ReachabilityGate {
   private static final int QUESTIONS = 3;
   private static final long SLOW_NANOS = Duration.ofSeconds(10).toNanos();
 
-  /** In a question that demands no new connection. */
+  /**
+   * The maximum result age for a query that should trigger no new connection.
+   */
   private static final long ANY_AGE = Duration.ofDays(1).toSeconds();
 
-  /** What a user has said of a node that did not work yet, and when. */
+  /**
+   * What a consumer reported about a node that was not healthy yet, and when.
+   */
   private record Hint(String text, long time) {}
 
-  /** A node that has answered that it has the version. */
+  /**
+   * A node that has reported that it staged the version.
+   */
   private static final class Trial {
     final String node;
 
-    /** When it was asked for the first of these answers. */
+    /**
+     * When the query was sent to which the node first reported the version as staged.
+     */
     final long lentAt;
 
-    /** Its answer of this round that all works, which waits for the users; else null. */
+    /**
+     * The node's healthy response from this round, held back until the consumers confirm it; otherwise null.
+     */
     @Nullable BatchResponse held;
 
-    /** Whether it has said in this round that the version still does not work. */
+    /**
+     * Whether the node reported in this round that it is still unhealthy after {@code SLOW_NANOS}.
+     */
     boolean isSlow;
 
-    /** Since when users are in doubt although it works for itself; null while they are not. */
+    /**
+     * Since when consumers have failed to confirm the node although it reports itself healthy; null if they confirm it.
+     */
     @Nullable Long doubtedAt;
 
     @Nullable Hint hint;
@@ -67,13 +73,17 @@ final class ReachabilityGate {
       this.lentAt = lentAt;
     }
 
-    /** Returns whether a doubt is about this node, and has begun since it has the version. */
+    /**
+     * Returns whether a doubt concerns this node and began after the node staged the version.
+     */
     boolean isAbout(Doubt doubt, long now) {
       return doubt.node().equals(node)
           && doubt.seconds() <= Duration.ofNanos(now - lentAt).toSeconds();
     }
 
-    /** Returns an answer with what a user has just said, if the node has given the version back. */
+    /**
+     * Adds a consumer's recent report to the response if the node has rolled the version back because of a failure.
+     */
     BatchResponse explain(BatchResponse answer, long now) {
       boolean hasFailed = answer.state() == State.RETURNED && answer.isFaulty();
       return hasFailed && hint != null && now - hint.time <= SLOW_NANOS
@@ -82,12 +92,18 @@ final class ReachabilityGate {
     }
   }
 
-  /** A node that may use services. */
+  /**
+   * A node that may consume services.
+   */
   private static final class User {
-    /** Its last answer; null before the first, and after it has failed or left. */
+    /**
+     * The consumer's last response; null before the first, and after the consumer has failed or left.
+     */
     @Nullable List<Doubt> doubts;
 
-    /** How often it was asked since its last answer. */
+    /**
+     * The number of queries sent to the consumer since its last response.
+     */
     int silences;
   }
 
@@ -97,9 +113,8 @@ final class ReachabilityGate {
   private final Map<String, User> users = new TreeMap<>();
 
   /**
-   * Creates it for one rollout.
-   *
-   * @param timeout how long users may be in doubt
+   * Creates a gate for one rolling update.
+   * @param timeout how long consumers may take to confirm reachability
    */
   ReachabilityGate(Host host, Duration timeout) {
     this.host = host;
@@ -107,9 +122,8 @@ final class ReachabilityGate {
   }
 
   /**
-   * Takes the answer of a node, and passes it on now or in {@link #prove}.
-   *
-   * @param askedAt when the question was sent
+   * Accepts a node's response and passes it to the rollout, either now or in {@link #prove}.
+   * @param askedAt when the query was sent
    */
   void answered(String node, BatchResponse answer, long askedAt, Rollout rollout) {
     boolean isLent = answer.state() == State.LENT && rollout.failure().isEmpty();
@@ -129,9 +143,8 @@ final class ReachabilityGate {
   }
 
   /**
-   * Asks the users about the nodes that have said that all works, and passes the answers on.
-   *
-   * @param serfOnly the members that are no users, unless they have answered
+   * Queries the consumers about the nodes that reported themselves healthy, and passes those nodes' responses to the rollout.
+   * @param serfOnly the members that run only Serf, which are not treated as consumers unless they have responded
    */
   void prove(Catalog members, Set<String> serfOnly, Rollout rollout) {
     Map<Trial, BatchResponse> held = new LinkedHashMap<>();
@@ -173,7 +186,9 @@ final class ReachabilityGate {
         });
   }
 
-  /** Returns what the users say of a node since it has the version, each with its text. */
+  /**
+   * Returns the consumers' doubts about a node since it staged the version, each with its message.
+   */
   private List<Map.Entry<Doubt, String>> doubts(Trial trial, long now) {
     List<Map.Entry<Doubt, String>> found = new ArrayList<>();
     users.forEach(
@@ -236,7 +251,9 @@ final class ReachabilityGate {
     users.forEach((name, user) -> user.doubts = isAlive(members, name) ? user.doubts : null);
   }
 
-  /** Returns why the users do not prove that a node works; empty if they do. */
+  /**
+   * Returns why the consumers do not confirm that a node is reachable; empty if they do.
+   */
   private String doubt(Trial trial, Set<String> alive, long now, Rollout rollout) {
     List<Map.Entry<Doubt, String>> doubts = doubts(trial, now);
     for (Map.Entry<Doubt, String> doubt : doubts) {

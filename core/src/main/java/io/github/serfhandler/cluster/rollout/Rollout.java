@@ -17,59 +17,66 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leads the rollout of one version: asks all nodes whether they accept it, lends it to one of them,
- * then to more, and says when to publish it. Has neither clock nor network: every {@link #ROUND}
- * the caller passes the {@link #members}, does the next {@link #step}, and passes on the {@link
- * #answered answers}. Not thread-safe.
- *
- * <p>The next turn starts only after every node that has the version has said that all has worked
- * for the time of proof, and while all of them are there. If one rejects the version, gives it back
- * or does not answer in time, all give it back, the last turn first, and wait for each other again:
- * the next turn goes when all others work, or are known to be broken. The last instance of a
- * service in use does not restart while others are drained, see {@link Peers#obstacle}.
- *
- * <p>Nothing has to survive: if this ends in the middle, the nodes give the version back by
- * themselves, see {@link RolloutParticipant}; a new object continues where this one ended.
+ * The coordinator's state machine for the rolling update of one version. It asks all nodes whether they accept the version, stages it on one node and then on growing batches, and decides when to publish it. It uses neither clock nor network: every {@link #ROUND}, the caller supplies the {@link #members}, performs the next {@link #step} and reports the {@link #answered responses}. Not thread-safe.
+ * <p>The next batch starts only when every node with the staged version is alive and has been healthy for the soak time. If a node rejects the version, rolls it back or does not respond in time, all nodes roll back, last batch first. The rollback is also gated: the next batch starts when all other nodes are healthy or known to be broken. The last instance of a service in rotation is not restarted while others are drained; see {@link Peers#obstacle}.
+ * <p>No state needs to be persisted. If the coordinator stops midway, the nodes roll back by themselves (see {@link RolloutParticipant}), and a new coordinator resumes where this one stopped.
  */
 public final class Rollout {
   /** The time between two steps. */
   public static final Duration ROUND = Duration.ofSeconds(2);
 
-  /** How long each turn must work before the next, unless somebody says otherwise. */
+  /**
+   * The default time for which each batch must be healthy before the next one starts.
+   */
   public static final Duration SOAK = Duration.ofSeconds(10);
 
-  /** How long a node may take until it works, unless somebody says otherwise. */
+  /**
+   * The default time that a node may take to become healthy.
+   */
   public static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  /** One question does not reach all nodes. */
+  /**
+   * How often silent nodes are queried, since a single query may not reach all nodes.
+   */
   private static final int QUESTIONS = 5;
 
-  /** A node that has not answered so many is of an older version, or does not run it. */
+  /**
+   * A node that has ignored this many queries runs an older release or no serf-handler.
+   */
   private static final int MAX_QUESTIONS = 10;
 
-  /** The same if another publisher of this version may just have ended. */
+  /**
+   * How often the initial query is sent if another publisher of this version may just have exited.
+   */
   private static final int QUESTIONS_TO_SUCCEED =
       (int) (RolloutParticipant.SUCCESSION.toSeconds() / ROUND.toSeconds()) + 2;
 
-  /** What a node says that has never had the version. */
+  /**
+   * The states that a node reports if it has never staged the version.
+   */
   private static final Set<State> WITHOUT_IT =
       EnumSet.of(State.READY, State.FETCHING, State.REJECTED, State.OTHER);
 
-  /** How often who ends a rollout says so, before the nodes give the version back. */
+  /**
+   * How many takeover messages are sent to abort a rolling update before the rollback starts.
+   */
   private static final int TAKEOVERS = 3;
 
-  /** How long a node may be silent about a version beyond the time in which it has to work. */
+  /**
+   * How long a node may be silent beyond the timeout for becoming healthy.
+   */
   private static final long SILENCE_NANOS = Duration.ofSeconds(20).toNanos();
 
-  /** For how long an answer shows that a node is there. */
+  /**
+   * How long a response counts as evidence that a node is still running.
+   */
   private static final long RECENT_NANOS = ROUND.multipliedBy(2).toNanos();
 
   /**
    * A member of the cluster. Immutable.
-   *
-   * @param isAlive whether Serf reaches it
-   * @param services its services that are in use, one entry for each instance
-   * @param down its services that are drained or do not work
+   * @param isAlive whether Serf lists the member as alive
+   * @param services the services of its instances that are in rotation, one entry per instance
+   * @param down the services of its instances that are drained or unhealthy
    */
   public record Member(String name, boolean isAlive, List<String> services, List<String> down) {
     public Member {
@@ -79,47 +86,60 @@ public final class Rollout {
   }
 
   /**
-   * A turn, for people. Immutable.
-   *
-   * @param number from 1
-   * @param nodes the nodes in their order
-   * @param took the nanoseconds until all of them had worked for long enough
-   * @param doubt what proves nothing on one of them, because it did not work before; else empty
+   * A completed batch, for display. Immutable.
+   * @param number the batch number, starting at 1
+   * @param nodes the nodes in update order
+   * @param took the nanoseconds until all nodes had been healthy for the soak time
+   * @param doubt what could not be verified on one of the nodes because it was already unhealthy; otherwise empty
    */
   public record Turn(int number, List<String> nodes, long took, String doubt) {}
 
   /**
-   * A node on which the version did not work, for people. Immutable.
-   *
-   * @param turn the number of its turn
-   * @param reason in the words of the node
+   * A node on which the version failed, for display. Immutable.
+   * @param turn the number of the node's batch
+   * @param reason the reason that the node reported
    */
   public record FailedTurn(int turn, String node, String reason) {}
 
-  /** What has prevented a publication, for who decides whether to try it again. */
+  /**
+   * Why a version was not published. Callers use this to decide whether to retry.
+   */
   public enum End {
-    /** Somebody else leads it, or has published or tries another version. */
+    /**
+     * Another coordinator has taken over, or another version has been published or is being rolled out.
+     */
     BUSY,
-    /** Some nodes are missing, or do not accept the version. */
+    /**
+     * Some nodes are missing or do not accept the version.
+     */
     NOT_NOW,
-    /** It did not work, or somebody has taken it back. */
+    /**
+     * The version failed on a node or was rolled back manually.
+     */
     FAILED
   }
 
-  /** What the caller has to do. */
+  /**
+   * The action that the caller must perform.
+   */
   public enum Kind {
-    /** Send a {@link BatchQuery} with this window and turn. */
+    /**
+     * Send a {@link BatchQuery} with the step's window and batch number.
+     */
     ASK,
-    /** Publish the version to all nodes, and end. */
+    /**
+     * Publish the version to all nodes and stop.
+     */
     PUBLISH,
-    /** End; {@link #failure} says why. */
+    /**
+     * Stop; {@link #failure} gives the reason.
+     */
     END
   }
 
   /**
-   * The next step. Immutable.
-   *
-   * @param expected the nodes that have to answer; a question can leave out all others
+   * The next action for the caller. Immutable.
+   * @param expected the nodes that must respond; a status request may omit all other nodes
    */
   public record Step(Kind kind, Window window, int turn, Set<String> expected) {
     private static Step of(Kind kind) {
@@ -130,29 +150,40 @@ public final class Rollout {
   private enum Phase {
     ASKING,
     LENDING,
-    /** It has to be taken back from the next step on. */
+    /**
+     * The rollback starts with the next step.
+     */
     FAILED,
     RETURNING,
-    /** It has ended, and all nodes have given the version back. */
+    /**
+     * The rolling update has ended, and all nodes have rolled back.
+     */
     RETURNED,
     ENDED
   }
 
-  /** Who wants it, and what for. */
+  /**
+   * What triggered the rollout.
+   */
   private enum Purpose {
     COMMAND,
-    /** See {@link #ofStore}. */
+    /**
+     * A change in a source; see {@link #ofStore}.
+     */
     STORE,
-    /** The same for a store that was not followed before. */
+    /**
+     * A change in a source that is being synced for the first time.
+     */
     NEW_STORE,
-    /** See {@link #ofReturn}. */
+    /**
+     * A request to abort a rolling update; see {@link #ofReturn}.
+     */
     RETURN
   }
 
   /**
    * Why the version will not be published. Immutable.
-   *
-   * @param turn the node on which it did not work; null if it has not failed on one
+   * @param turn the node on which the version failed; null if it did not fail on a node
    * @param isNumberUsed see {@link Rollout#isNumberUsed}
    */
   private record Failure(End end, String reason, @Nullable FailedTurn turn, boolean isNumberUsed) {
@@ -173,38 +204,51 @@ public final class Rollout {
   private Window window = Window.QUESTION;
   private int turn;
 
-  /** The nodes of the turn that is on its way, forward or back, in their order. */
+  /**
+   * The nodes of the batch that is being updated or rolled back, in order.
+   */
   private List<Peer> current = List.of();
 
   private long startedAt;
 
-  /** Since when the next turn could begin; null while the current one is on its way. */
+  /**
+   * Since when the next batch has been allowed to start; null while the current batch is in progress.
+   */
   private @Nullable Long provenAt;
 
   private int planned;
 
-  /** Whether the last message was a question in the middle of a turn. */
+  /**
+   * Whether the last message was a status request in the middle of a batch.
+   */
   private boolean wasQuestion;
 
-  /** The nodes of the next turn that were asked whether they are still there. */
+  /**
+   * The nodes of the next batch that were asked whether they are still running.
+   */
   private List<Peer> quiet = List.of();
 
-  /** Null as long as the version may be published. The first one counts. */
+  /**
+   * The first failure; null while the version may still be published.
+   */
   private @Nullable Failure failure;
 
-  /** The nodes that have said that they work with the old version again. */
+  /**
+   * The nodes that have reported being healthy with the old version again.
+   */
   private final List<String> returned = new ArrayList<>();
 
   private int takeovers;
 
-  /** Since when there is an {@link Peers#obstacle}; null while there is none. */
+  /**
+   * Since when an {@link Peers#obstacle} has existed; null if there is none.
+   */
   private @Nullable Long blockedSince;
 
   /**
-   * Creates a rollout that begins with the first step.
-   *
-   * @param soak how long each turn must work before the next
-   * @param timeout how long a node may take until all works
+   * Creates a rolling update, which starts with the first call of {@link #step}.
+   * @param soak how long each batch must be healthy before the next one starts
+   * @param timeout how long a node may take to become healthy
    */
   public Rollout(Key key, Duration soak, Duration timeout) {
     this(key, Purpose.COMMAND, soak, timeout);
@@ -219,19 +263,15 @@ public final class Rollout {
   }
 
   /**
-   * Returns one that only ends the rollout of a version, whoever leads it: all nodes give it back,
-   * in turns.
+   * Returns a rollout that only aborts the rolling update of a version, whoever coordinates it. All nodes roll back in batches.
    */
   public static Rollout ofReturn(Key key) {
     return new Rollout(key, Purpose.RETURN, Duration.ZERO, RolloutParticipant.SILENCE);
   }
 
   /**
-   * Returns one that nobody has demanded, because it is for a change in a store. It does not try
-   * again what did not work. A key that no node has yet takes no turns if no file and no rule uses
-   * it.
-   *
-   * @param isFirst whether a new key never takes turns, because the store was not followed before
+   * Returns a rollout for a change in a source rather than for an explicit command. It does not retry content that has already failed. A key that no node has yet is published without batches if no file or rule uses it.
+   * @param isFirst whether the source is being synced for the first time, in which case new keys are always published without batches
    */
   public static Rollout ofStore(Key key, Duration soak, Duration timeout, boolean isFirst) {
     return new Rollout(key, isFirst ? Purpose.NEW_STORE : Purpose.STORE, soak, timeout);
@@ -245,18 +285,24 @@ public final class Rollout {
     return purpose == Purpose.STORE || purpose == Purpose.NEW_STORE;
   }
 
-  /** Takes the members that belong to the product, those that have failed included. */
+  /**
+   * Updates the list of the product's members, including failed ones.
+   */
   public void members(Collection<Member> members, long now) {
     peers.update(members, now);
     current = current.stream().filter(peer -> peers.get(peer.name) != null).toList();
   }
 
-  /** Takes the members that have only Serf: nobody asks them, or keeps a place in a turn free. */
+  /**
+   * Sets the members that run only Serf. They are not queried and get no place in a batch.
+   */
   void serfOnly(Set<String> names) {
     peers.all().forEach(peer -> peer.hasOnlySerf = peer.isNew && names.contains(peer.name));
   }
 
-  /** Takes the answer of a node. */
+  /**
+   * Processes a node's response.
+   */
   public void answered(String node, BatchResponse answer, long now) {
     Peer peer = peers.get(node);
     if (peer == null) {
@@ -266,7 +312,7 @@ public final class Rollout {
     peer.answer = answer;
     peer.questions = 0;
     peer.isNew = false;
-    if (!peer.isFetching()) { // Else it would not be late, however long that takes.
+    if (!peer.isFetching()) { // Otherwise a node that keeps fetching would never time out.
       peer.heardAt = now;
     }
     if (isFirst || !WITHOUT_IT.contains(answer.state())) {
@@ -299,7 +345,8 @@ public final class Rollout {
           if (isFaulty(answer)) {
             fail(End.FAILED, describeFault(node, answer));
           } else if (!current.contains(peer)) {
-            peer.isOffered = false; // It has lost its disk since its turn, and gets another one.
+            // The node has lost its disk since its batch, so it joins a later batch.
+            peer.isOffered = false;
           }
         }
         default -> {}
@@ -307,7 +354,9 @@ public final class Rollout {
     }
   }
 
-  /** Ends the rollout, because those who use a service of a node do not reach it any more. */
+  /**
+   * Fails the rolling update because consumers cannot reach a service on the node.
+   */
   void unreached(String node, String reason) {
     failed(End.FAILED, node, reason, "it failed on %s: %s".formatted(node, reason));
   }
@@ -340,13 +389,17 @@ public final class Rollout {
     return "%s does not get its content: %s".formatted(node, answer.reason());
   }
 
-  /** Ends this without a message: the nodes listen to somebody else by now. */
+  /**
+   * Ends the rollout without further messages, because the nodes obey another coordinator.
+   */
   private void end(End how, String reason) {
     failure = new Failure(how, reason);
     phase = Phase.ENDED;
   }
 
-  /** Ends the rollout: the nodes give the version back. */
+  /**
+   * Aborts the rolling update and makes the nodes roll back.
+   */
   public void fail(String reason) {
     fail(End.NOT_NOW, reason);
   }
@@ -367,41 +420,50 @@ public final class Rollout {
     return Optional.ofNullable(failure).map(Failure::reason);
   }
 
-  /** Returns how it has ended, or will end; empty as long as the version may be published. */
+  /**
+   * Returns the kind of failure; empty while the version may still be published.
+   */
   public Optional<End> end() {
     return Optional.ofNullable(failure).map(Failure::end);
   }
 
-  /** Returns the node on which the version did not work; empty if it has not failed on one. */
+  /**
+   * Returns the node on which the version failed; empty if it did not fail on a node.
+   */
   public Optional<FailedTurn> failedTurn() {
     return Optional.ofNullable(failure).map(Failure::turn);
   }
 
-  /** Returns the nodes that have had the version and work with the old one again. */
+  /**
+   * Returns the nodes that have rolled back and are healthy with the old version.
+   */
   public List<String> returned() {
     return Collections.unmodifiableList(returned);
   }
 
-  /** Returns whether all nodes have given back what some may have had. */
+  /**
+   * Returns whether a rollback has completed for a version that some nodes may have staged.
+   */
   boolean isTakenBack() {
     return phase == Phase.RETURNED && (isReturn() || turn > 0);
   }
 
   /**
-   * Returns whether this ended because nodes have had the number before, so that the content needs
-   * a higher one.
+   * Returns whether the rollout ended because nodes have already seen this version number, so that the content needs a higher one.
    */
   public boolean isNumberUsed() {
     return failure != null && failure.isNumberUsed;
   }
 
-  /** Returns the turns that have worked. */
+  /**
+   * Returns the batches that have succeeded.
+   */
   public List<Turn> turns() {
     return Collections.unmodifiableList(turns);
   }
 
   /**
-   * Returns a node that waits for the content, or for another node, and why; empty if none does.
+   * Returns which node is waiting for the content or for another node, and why; empty if no node is waiting.
    */
   public Optional<String> fetching() {
     return peers.all().stream()
@@ -411,19 +473,25 @@ public final class Rollout {
         .or(() -> isBlocked() ? peers.obstacle(/* isFinal= */ false) : Optional.empty());
   }
 
-  /** Returns whether all nodes with the version work, and the next ones have to wait. */
+  /**
+   * Returns whether all updated nodes are healthy but an obstacle blocks the next batch.
+   */
   private boolean isBlocked() {
     return phase == Phase.LENDING
         && blockedSince != null
         && peers.all().stream().filter(peer -> peer.isOffered).allMatch(this::isProven);
   }
 
-  /** Returns the nodes of the turn that is on its way. */
+  /**
+   * Returns the nodes of the batch in progress.
+   */
   public List<String> current() {
     return current.stream().map(peer -> peer.name).toList();
   }
 
-  /** Returns how many turns there will be if all goes well; known with the first one. */
+  /**
+   * Returns the number of batches if nothing fails. Known once the first batch has started.
+   */
   public int planned() {
     return planned;
   }
@@ -438,12 +506,16 @@ public final class Rollout {
     return peers.all().size();
   }
 
-  /** Returns the nodes that may still have the version. */
+  /**
+   * Returns the nodes on which the version may still be staged.
+   */
   public List<String> having() {
     return peers.places(peer -> peer.isOffered).stream().map(Place::node).toList();
   }
 
-  /** Returns what to do now. */
+  /**
+   * Advances the state machine and returns the caller's next action.
+   */
   public Step step(long now) {
     quiet = List.of();
     if (isReturn() && takeovers < TAKEOVERS) {
@@ -481,7 +553,7 @@ public final class Rollout {
       if (!quiet.isEmpty()) {
         wasQuestion = true;
         Window both = new Window(window.after(), quiet.get(quiet.size() - 1).position, null);
-        quiet.addAll(current); // Somebody else may lead them by now.
+        quiet.addAll(current); // Another coordinator may have taken over the current batch.
         return question(quiet, both);
       }
       if (isProven && !next(now)) {
@@ -491,7 +563,7 @@ public final class Rollout {
     }
     if (phase == Phase.FAILED) {
       phase = Phase.RETURNING;
-      window = Window.TAKEOVER; // Nobody gets it any more.
+      window = Window.TAKEOVER; // No further node stages the version.
       current = List.of();
       startedAt = now;
     }
@@ -515,7 +587,9 @@ public final class Rollout {
         && (purpose == Purpose.NEW_STORE || !answer.usesKey());
   }
 
-  /** Returns whether all have answered the last question before a turn, so that it can begin. */
+  /**
+   * Returns whether all nodes have responded to the last query before a batch, so that the batch can start without delay.
+   */
   boolean isAnswered() {
     return phase == Phase.ASKING
         ? questions > 0 && peers.all().stream().noneMatch(Peer::isOpen)
@@ -536,8 +610,7 @@ public final class Rollout {
   }
 
   /**
-   * Returns the nodes to ask while a turn is on its way: those that have not answered yet, and
-   * those of earlier turns whose last answer was that something does not work.
+   * Returns the nodes to query while a batch is in progress: those that have not responded yet, and those of earlier batches that were not healthy in their last response.
    */
   private List<Peer> unheard() {
     List<Peer> open = new ArrayList<>(peers.silent(MAX_QUESTIONS));
@@ -550,9 +623,7 @@ public final class Rollout {
   }
 
   /**
-   * Returns the nodes of the next turn that have not answered since this time, in their order: they
-   * may have ended. Once they have the version, their silence counts as a failure. So one that does
-   * not answer now does not take part any more.
+   * Returns, in order, the nodes of the next batch that have not responded since the given time and may have stopped. Once a node has the version, its silence counts as a failure, so a node that keeps ignoring queries now is dropped from the rolling update.
    */
   private List<Peer> quiet(long since) {
     List<Peer> quiet = new ArrayList<>();
@@ -570,7 +641,9 @@ public final class Rollout {
     return isChanged ? quiet(since) : quiet;
   }
 
-  /** Evaluates the first answers. */
+  /**
+   * Evaluates the responses to the initial query.
+   */
   private void begin() {
     if (isReturn()) {
       phase = Phase.FAILED;
@@ -580,13 +653,14 @@ public final class Rollout {
     for (Peer peer : peers.participants()) {
       BatchResponse answer = peer.answer;
       if (answer != null && isFaulty(answer)) {
-        fail(End.FAILED, describeFault(peer.name, answer)); // Nobody may lead those that have it.
+        // Roll back, because the nodes that have the version may have no coordinator.
+        fail(End.FAILED, describeFault(peer.name, answer));
         return;
       }
     }
     failure = refusal();
     if (failure != null) {
-      // Whoever has lent it goes on, or the nodes give it back by themselves.
+      // No rollback: either the coordinator that staged the version continues, or the nodes roll back by themselves.
       phase = Phase.ENDED;
       return;
     }
@@ -595,12 +669,14 @@ public final class Rollout {
     window = new Window(last, last, last);
     planned = turn + peers.turnsLeft();
     if (peers.participants().stream().anyMatch(Rollout::hasPart)) {
-      // They would get the other keys only with the publication, all together.
+      // Those nodes would get the remaining keys only on publication, all at once.
       fail(End.BUSY, "some of the keys are on their way already");
     }
   }
 
-  /** Returns why no turn may begin after the first answers; null if one may. */
+  /**
+   * Returns why the initial responses forbid starting a batch; null if a batch may start.
+   */
   private @Nullable Failure refusal() {
     String reason = null;
     End end = End.NOT_NOW;
@@ -654,13 +730,15 @@ public final class Rollout {
   }
 
   /**
-   * Returns whether a node that does not work since then is broken, or does not answer any more.
+   * Returns whether the timeout since the given time has expired, so that a node which is still not healthy counts as broken or unresponsive.
    */
   private boolean isLate(long since, long now) {
     return now - since > timeoutNanos + SILENCE_NANOS;
   }
 
-  /** Returns whether the version has worked for long enough on all nodes that have it. */
+  /**
+   * Returns whether all nodes with the staged version have been healthy for the soak time. Fails the rollout if a node has timed out.
+   */
   private boolean isProven(long now) {
     boolean isProven = blockedSince == null;
     for (Peer peer : peers.all()) {
@@ -673,7 +751,7 @@ public final class Rollout {
             fail(End.NOT_NOW, describeFetching(peer.name, answer));
           } else {
             failed(
-                End.NOT_NOW, // It may have ended for another reason.
+                End.NOT_NOW, // The node may have stopped for an unrelated reason.
                 peer.name,
                 "no answer any more",
                 peer.name + " does not answer any more");
@@ -684,7 +762,9 @@ public final class Rollout {
     return isProven && phase == Phase.LENDING;
   }
 
-  /** Starts the next turn; returns false if all nodes have the version. */
+  /**
+   * Starts the next batch; returns false if all nodes have the version.
+   */
   private boolean next(long now) {
     if (!current.isEmpty()) {
       turns.add(new Turn(turn, current(), now - startedAt, doubt()));
@@ -721,10 +801,8 @@ public final class Rollout {
   }
 
   /**
-   * Lets the next nodes give the version back, the last ones first. As on the way forward, they
-   * wait until all others work, or are known to be broken.
-   *
-   * @return the others that do not work yet
+   * Advances the rollback, in reverse update order. As during the update, a batch waits until all other nodes are healthy or known to be broken.
+   * @return the other nodes that are not healthy yet
    */
   private List<Peer> takeBack(long now) {
     boolean isLate = isLate(startedAt, now);
@@ -742,7 +820,7 @@ public final class Rollout {
     current.forEach(peer -> peer.isOffered = false);
     List<Place> having = new ArrayList<>(peers.places(peer -> peer.isOffered));
     boolean hasBegun = !window.equals(Window.TAKEOVER);
-    if (hasBegun || !having.isEmpty()) { // Who does not answer may have it as well.
+    if (hasBegun || !having.isEmpty()) { // Silent nodes may have staged the version too.
       peers.silentPlaces().stream()
           .filter(place -> place.position().compareTo(window.after()) <= 0)
           .forEach(having::add);
@@ -752,7 +830,7 @@ public final class Rollout {
       return List.of();
     }
     having.sort(Peers.ORDER.reversed());
-    // At once where the version does not work: that takes nothing away.
+    // Nodes on which the version is unhealthy roll back together, since that removes no capacity.
     List<Place> broken = having.stream().takeWhile(place -> isBroken(place.node())).toList();
     List<Place> chosen =
         broken.isEmpty()
@@ -768,7 +846,8 @@ public final class Rollout {
     if (!isLate && (isLast || !others.isEmpty())) {
       return others;
     }
-    others.forEach(peer -> peer.isOffered = false); // They are broken.
+    // These nodes are broken, so stop waiting for them.
+    others.forEach(peer -> peer.isOffered = false);
     String keep =
         having.size() == chosen.size() ? Window.FIRST : having.get(chosen.size()).position();
     window = new Window(keep, chosen.get(0).position(), keep);
@@ -777,18 +856,24 @@ public final class Rollout {
     return List.of();
   }
 
-  /** Returns whether a node does not work since it was offered the version, as far as is known. */
+  /**
+   * Returns whether a node that was offered the version was unhealthy in its last response.
+   */
   private boolean isBroken(String node) {
     Peer peer = peers.get(node);
     return peer != null && peer.isOffered && peer.answer != null && !peer.answer.worksFor(0);
   }
 
-  /** Returns whether a node has given the version back, and does not work yet. */
+  /**
+   * Returns whether a node has rolled back but is not healthy yet.
+   */
   private static boolean isGoingBack(BatchResponse answer) {
     return answer.state() == State.RETURNED && !answer.worksFor(0);
   }
 
-  /** Returns whether a node works with the old version, which it may never have left. */
+  /**
+   * Returns whether a node is healthy with the old version, or never staged the new one.
+   */
   private static boolean isBack(@Nullable BatchResponse answer) {
     return answer != null
         && answer.state() != State.LENT

@@ -36,12 +36,10 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Leads the rollout of one version through a Serf agent, for a command or a resident process: sends
- * the messages of a {@link Rollout} and passes on the answers. Not thread-safe.
- *
+ * Runs the rolling update of one version through a Serf agent, for a command or the daemon. It sends the queries that a {@link Rollout} calls for and passes the responses back. Not thread-safe.
  * <pre>{@code
  * for (Optional<Duration> pause = lead.step(); pause.isPresent(); pause = lead.step()) {
- *   sleep(pause.get()); // Or end it with lead.fail("it was interrupted").
+ *   sleep(pause.get()); // Or abort with lead.fail("it was interrupted").
  * }
  * if (lead.rollout().failure().isEmpty()) {
  *   publish(lead.update());
@@ -49,23 +47,35 @@ import java.util.function.UnaryOperator;
  * }</pre>
  */
 public final class RolloutCoordinator {
-  /** The names of the nodes are a part of a query. */
+  /**
+   * Bytes reserved for the node filter, which counts toward the size of a query.
+   */
   private static final int MAX_NAMES = 200;
 
-  /** How much longer than the first question the next messages of a version can be. */
+  /**
+   * The number of bytes by which later messages for a version can exceed the initial query.
+   */
   private static final int MAX_GROWTH = 40;
 
   private static final int MAX_ATTEMPTS = 50;
 
-  /** The nodes must hear of somebody else before they are free for another publisher. */
+  /**
+   * Upper bound for the query timeout. The nodes must receive the next query before they would let another publisher take over.
+   */
   private static final Duration MAX_PATIENCE = RolloutParticipant.SUCCESSION.minus(Rollout.ROUND);
 
-  /** The node that leads, and how it reaches the others. */
+  /**
+   * The coordinating node and its access to the cluster.
+   */
   public interface Host {
-    /** Returns the state of its Serf agent. */
+    /**
+     * Returns the state of the local Serf agent.
+     */
     AgentStats stats();
 
-    /** Returns the members of the cluster now. */
+    /**
+     * Returns the current members of the cluster.
+     */
     List<io.github.serfhandler.client.Member> members();
 
     /** Returns the members with their services. */
@@ -73,15 +83,16 @@ public final class RolloutCoordinator {
       return Catalog.of(members());
     }
 
-    /** Returns the members that have only Serf, see {@link SerfOnlyNodes}. */
+    /**
+     * Returns the members that run only Serf; see {@link SerfOnlyNodes}.
+     */
     default Set<String> serfOnly(Catalog members) {
       return Set.of();
     }
 
     /**
-     * Asks nodes and passes on the answers, see {@link ClusterQuery#all}.
-     *
-     * @param members the nodes whose answers count
+     * Sends a query and passes each response to {@code answers}; see {@link ClusterQuery#all}.
+     * @param members the nodes whose responses are accepted
      * @param expected the nodes to wait for
      */
     void query(
@@ -91,14 +102,14 @@ public final class RolloutCoordinator {
         BiConsumer<String, Payload> answers);
 
     /**
-     * Keeps an update on this node, so that others can fetch a content that fits no message; also
-     * if it does already.
-     *
-     * @throws RejectedException if this node cannot
+     * Stores an update on this node so that other nodes can fetch content that is too long for a message. May be called repeatedly for the same update.
+     * @throws RejectedException if this node cannot store the update
      */
     void offer(Update update) throws InterruptedException;
 
-    /** Publishes a short update. */
+    /**
+     * Publishes an update that fits into a message.
+     */
     void publish(Update update);
 
     /** Returns the time as {@link System#nanoTime}. */
@@ -107,9 +118,8 @@ public final class RolloutCoordinator {
     }
 
     /**
-     * Returns the node of a Serf agent.
-     *
-     * @param services adds the services that the tags do not name
+     * Returns a host that uses the given Serf agent.
+     * @param services adds the services that the tags do not list
      * @param serfOnly see {@link #serfOnly}
      * @param offers see {@link #offer}
      */
@@ -162,32 +172,43 @@ public final class RolloutCoordinator {
     }
   }
 
-  /** See {@link Host#offer}. */
+  /**
+   * Stores updates for other nodes to fetch; see {@link Host#offer}.
+   */
   @FunctionalInterface
   public interface Offers {
-    /** Keeps an update. */
+    /**
+     * Stores an update.
+     */
     void offer(Update update) throws InterruptedException;
   }
 
   /**
-   * How to lead. Immutable.
-   *
-   * @param soak how long each turn must work before the next
-   * @param timeout how long a node may take until it works
-   * @param signer signs the messages; empty for unsigned ones
+   * The options of a rolling update. Immutable.
+   * @param soak how long each batch must be healthy before the next one starts
+   * @param timeout how long a node may take to become healthy
+   * @param signer the key that signs the messages; empty for unsigned messages
    */
   public record Options(
       Duration soak, Duration timeout, Publisher.Limits limits, Optional<SigningKey> signer) {}
 
-  /** Receives what happens, on the thread that calls {@link #step}. */
+  /**
+   * Receives progress events on the thread that calls {@link #step}.
+   */
   public interface Observer {
-    /** Something may have changed in the rollout. */
+    /**
+     * Called when the state of the rolling update may have changed.
+     */
     default void changed(RolloutCoordinator lead) {}
 
-    /** The agent does not answer; the next step tries again. */
+    /**
+     * Called when the Serf agent does not respond. The next step retries.
+     */
     default void unreachable(String reason) {}
 
-    /** A node has answered something that is not from serf-handler. */
+    /**
+     * Called when a node sends a response that is not from serf-handler.
+     */
     default void foreign(String node, Payload answer) {}
   }
 
@@ -197,10 +218,14 @@ public final class RolloutCoordinator {
   private final AgentStats agent;
   private final String publisher = Integer.toString(new Random().nextInt(36 * 36 * 36), 36);
 
-  /** Creates a rollout for the next number. */
+  /**
+   * Creates a new rollout for a retry with the next version number.
+   */
   private final Supplier<Rollout> next;
 
-  /** The nodes of the product that have not left, by their names. */
+  /**
+   * The product's nodes that have not left, by name.
+   */
   private final Map<String, Member> members = new TreeMap<>();
 
   private final ReachabilityGate users;
@@ -209,15 +234,18 @@ public final class RolloutCoordinator {
   private int attempts = 1;
 
   /**
-   * How long to wait for silent nodes: as long as the Serf agent (zero) for the first question,
-   * then twice as long as the slowest answer has taken.
+   * The query timeout. The first query uses the Serf agent's default (zero here), and later queries use twice the slowest response time.
    */
   private Duration patience = Duration.ZERO;
 
-  /** When the agent has answered last. */
+  /**
+   * When the Serf agent last responded.
+   */
   private long reachedAt;
 
-  /** Whether the nodes fetch the content from here, because no message has room for it. */
+  /**
+   * Whether nodes fetch the content from this node because it does not fit into a message.
+   */
   private boolean isOffered;
 
   private RolloutCoordinator(
@@ -234,8 +262,7 @@ public final class RolloutCoordinator {
   }
 
   /**
-   * Prepares to lead the rollout of an update. If nodes have its version on trial already, this
-   * continues.
+   * Creates a coordinator for an update. If nodes have already staged the version, their rolling update is resumed.
    */
   public static RolloutCoordinator of(
       Host host, Options options, Observer observer, Update update) {
@@ -247,7 +274,9 @@ public final class RolloutCoordinator {
         () -> new Rollout(update.key(), options.soak(), options.timeout()));
   }
 
-  /** The same for a change in a store, see {@link Rollout#ofStore}. */
+  /**
+   * Creates a coordinator for a change in a source; see {@link Rollout#ofStore}.
+   */
   static RolloutCoordinator ofStore(Host host, Options options, Update update, boolean isFirst) {
     return new RolloutCoordinator(
         host,
@@ -257,22 +286,25 @@ public final class RolloutCoordinator {
         () -> Rollout.ofStore(update.key(), options.soak(), options.timeout(), isFirst));
   }
 
-  /** Prepares to end the rollout of a version, whoever leads it. */
+  /**
+   * Creates a coordinator that aborts the rolling update of a version, whoever started it.
+   */
   public static RolloutCoordinator ofReturn(
       Host host, Options options, Observer observer, Key key, long number) {
-    Update any = Update.ofDeletion(key, number); // Stands for any content.
+    Update any = Update.ofDeletion(key, number); // A deletion matches any content with this number.
     return new RolloutCoordinator(host, options, observer, any, () -> Rollout.ofReturn(key));
   }
 
   /**
-   * Returns the update with the number that the nodes know. It can be higher than at the beginning,
-   * because no node takes a number twice.
+   * Returns the update with the version number that the nodes have seen. The number may have been increased, because no node stages a number twice.
    */
   public Update update() {
     return update;
   }
 
-  /** Returns how far it is. */
+  /**
+   * Returns the state of the rolling update.
+   */
   public Rollout rollout() {
     return rollout;
   }
@@ -282,18 +314,18 @@ public final class RolloutCoordinator {
     return isOffered;
   }
 
-  /** Ends it: the nodes go back to the published version. */
+  /**
+   * Aborts the rolling update. The nodes roll back to the published version.
+   */
   public void fail(String reason) {
     rollout.fail(reason);
   }
 
   /**
-   * Sends the next message and waits for its answers.
-   *
-   * @return the time until the next call; empty if it has ended
-   * @throws TooLongException if the content fits no message, and no node can fetch it from here
-   * @throws io.github.serfhandler.client.SerfException if the agent has not answered for so long
-   *     that the nodes go back
+   * Sends the next query and waits for the responses.
+   * @return the delay until the next call; empty if the rolling update has ended
+   * @throws TooLongException if the content does not fit into a message and nodes cannot fetch it from this node
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent has been unavailable for so long that the nodes roll back
    */
   public Optional<Duration> step() throws InterruptedException {
     long begin = host.nanoTime();
@@ -301,7 +333,7 @@ public final class RolloutCoordinator {
       Optional<Duration> pause = step(begin);
       reachedAt = host.nanoTime();
       return pause;
-    } catch (SerfConnectionException e) { // The agent restarts, perhaps.
+    } catch (SerfConnectionException e) { // The Serf agent may be restarting.
       if (begin - reachedAt > RolloutParticipant.SILENCE.toNanos()) {
         throw e;
       }
@@ -338,15 +370,16 @@ public final class RolloutCoordinator {
     return Optional.empty();
   }
 
-  /** Makes sure that no node takes the version any more, see {@link RolloutEnd}. */
+  /**
+   * Publishes a marker that prevents any node from staging the version again; see {@link RolloutEnd}.
+   */
   public void publishEnd() {
     Update end = RolloutEnd.of(update.key(), update.version());
     options.signer().ifPresent(signer -> host.publish(signer.sign(end)));
   }
 
   /**
-   * Returns the nodes of the product as Serf sees them now. An agent that has restarted does not
-   * know the others for some seconds: they have failed until it does, not left.
+   * Returns the product's nodes as Serf currently sees them. A restarted Serf agent does not know the other nodes for a few seconds, so unknown nodes are treated as failed, not as left.
    */
   private Collection<Member> members(Catalog catalog) {
     members.replaceAll((name, last) -> new Member(name, false, last.services(), last.down()));
@@ -364,7 +397,9 @@ public final class RolloutCoordinator {
     return members.values();
   }
 
-  /** A standby counts as available: it can take over, and the active instance must not wait. */
+  /**
+   * Returns a node's available or unavailable services. A standby counts as available, because it can take over and the active instance need not wait for it.
+   */
   private static List<String> services(Node node, boolean down) {
     return node.services().stream()
         .filter(service -> (service.down() && !service.isStandby()) == down)
@@ -409,7 +444,7 @@ public final class RolloutCoordinator {
       payload = message(step);
     }
     if (isOffered && step.window().needsContent()) {
-      host.offer(update); // Again, as another publisher may replace it.
+      host.offer(update); // Offer it every time, because another publisher may have replaced it.
     }
     boolean isForFew = isQuestion && String.join("   ", step.expected()).length() <= MAX_NAMES;
     QueryRequest.Builder question =
@@ -429,7 +464,7 @@ public final class RolloutCoordinator {
     Duration twice = Duration.ofNanos(2 * (host.nanoTime() - begin));
     patience = Collections.max(List.of(patience, Collections.min(List.of(twice, MAX_PATIENCE))));
     if (answer.text().startsWith(ConfigMessage.BUSY)) {
-      return; // It has to finish something first; the next message asks again.
+      return; // The node is busy, and the next query asks it again.
     }
     Queries.Config.BATCH
         .response(node, answer)

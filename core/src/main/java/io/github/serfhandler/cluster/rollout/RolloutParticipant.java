@@ -8,102 +8,129 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's part in the rollouts of one key: whether it has a lent version, and until when. Has
- * neither clock nor files: the caller passes the time in nanoseconds and does what an {@link
- * Action} says. Not thread-safe.
- *
- * <p>The node takes a version when a {@link Window} lends it to its position. It gives it back
- *
- * <ul>
- *   <li>when a window says so;
- *   <li>at once if something that worked before fails with it, or does not work within the time
- *       that the publisher gives;
- *   <li>after two minutes without a word from the publisher, one turn after the other, see {@link
- *       #SLOT}. A node where something does not work does not wait.
- * </ul>
- *
- * <p>It never takes a number again that it has given back, so old messages have no effect. A newer
- * version that is published ends all of this.
+ * A node's state machine for the rolling updates of one key: whether it has a staged version, and until when. It uses neither clock nor files: the caller passes the time in nanoseconds and performs the returned {@link Action}. Not thread-safe.
+ * <p>The node stages a version when a {@link Window} covers its position. It rolls the version back: <ul> <li>when a window tells it to; <li>immediately if something that was healthy before fails with the version, or is not healthy within the publisher's timeout; <li>after two minutes without a message from the publisher, one batch after another (see {@link #SLOT}). An unhealthy node does not wait for its slot. </ul>
+ * <p>The node never stages a version number that it has rolled back, so old messages have no effect. The publication of a newer version ends the rolling update.
  */
 public final class RolloutParticipant {
-  /** How long a publisher may be silent. */
+  /**
+   * How long a publisher may be silent before nodes start to roll back.
+   */
   public static final Duration SILENCE = Duration.ofMinutes(2);
 
   /**
-   * The time from one turn to the next when the publisher is silent: nobody asks then whether the
-   * last turn works again, so it is the longest time that a node may take.
+   * The interval between the rollbacks of successive batches when the publisher is silent. Nothing then checks whether the previous batch has recovered, so this is the longest time that a node may take.
    */
   public static final Duration SLOT = Duration.ofMinutes(2);
 
-  /** After so long without a word another publisher can continue. */
+  /**
+   * How long a publisher must be silent before another publisher may take over.
+   */
   static final Duration SUCCESSION = Duration.ofSeconds(10);
 
   private static final long SECOND = 1_000_000_000L;
 
-  /** What the caller has to do. */
+  /**
+   * The action that the caller must perform.
+   */
   public enum Action {
-    /** Nothing. */
+    /**
+     * Do nothing.
+     */
     NONE,
-    /** Use the version of the message, then call {@link #taken} or {@link #rejected}. */
+    /**
+     * Stage the version from the message, then call {@link #taken} or {@link #rejected}.
+     */
     TAKE,
-    /** Use the published version again, then call {@link #gaveBack}. */
+    /**
+     * Roll back to the published version, then call {@link #gaveBack}.
+     */
     GIVE_BACK
   }
 
-  /** How the effects of the last change are, see {@link #observe}. */
+  /**
+   * The outcome of the last change; see {@link #observe}.
+   */
   public enum Effects {
-    /** Files, programs and services work, each checked since the change. */
+    /**
+     * Files, programs and services are healthy, and each has been checked since the change.
+     */
     WORK,
-    /** Something is not done yet. */
+    /**
+     * The change is still being applied or checked.
+     */
     PENDING,
-    /** Something that worked before the change does not work any more. */
+    /**
+     * Something that was healthy before the change has failed.
+     */
     FAILED
   }
 
-  /** The last version that the node has had, or has; null before the first. */
+  /**
+   * The current or most recent staged version; null before the first.
+   */
   private @Nullable LentVersion lent;
 
-  /** See {@link #ended}. */
+  /**
+   * The highest version number that was rolled back on all nodes; see {@link #ended}.
+   */
   private long ended = -1;
 
-  /** The last version that the node was asked about; null before the first. */
+  /**
+   * The version in the most recent query; null before the first.
+   */
   private @Nullable Version asked;
 
-  /** Who asked last. */
+  /**
+   * The publisher that sent the most recent query.
+   */
   private String askedBy = "";
 
-  /** The place of this node in the order for {@link #asked}. */
+  /**
+   * This node's position in the update order for {@link #asked}.
+   */
   private String position = Window.LAST;
 
-  /** Why the node does not accept {@link #asked}; empty if it does. */
+  /**
+   * Why the node rejects {@link #asked}; empty if it accepts the version.
+   */
   private String rejection = "";
 
-  /** Why the lent version does not work yet, or was given back; empty if somebody said so. */
+  /**
+   * Why the staged version is not healthy yet or was rolled back; empty if the rollback was requested.
+   */
   private String reason = "";
 
   /** See {@link LentVersion#fault}. */
   private String fault = "";
 
-  /** Whether other keys got a version at the same time, each of which may be the faulty one. */
+  /**
+   * Whether other keys were staged at the same time, so that any of them may be the faulty one.
+   */
   private boolean isJoint;
 
   private String publisher = "";
   private long heardAt;
   private long timeout = SILENCE.toNanos();
 
-  /** Since when something is pending; meaningless while all works. */
+  /**
+   * Since when the node has been waiting to become healthy; meaningless while it is healthy.
+   */
   private long pendingSince;
 
-  /** Since when all works; null if something does not. */
+  /**
+   * Since when the node has been healthy; null if it is not.
+   */
   private @Nullable Long worksSince;
 
-  /** Creates the state of a node that has never had a lent version. */
+  /**
+   * Creates the state of a node that has never staged a version.
+   */
   public RolloutParticipant() {}
 
   /**
-   * Takes the state that an earlier process has left.
-   *
-   * @param heardAt when that process had the last message, in the time of this one
+   * Restores the state that an earlier process left behind.
+   * @param heardAt when that process received its last message, converted to this process's clock
    */
   public void restore(LentVersion left, long heardAt, long now) {
     lent = left;
@@ -112,20 +139,23 @@ public final class RolloutParticipant {
     pendingSince = left.isReturned() ? heardAt : now;
   }
 
-  /** Returns the last version that the node has had, or has; null before the first. */
+  /**
+   * Returns the current or most recent staged version; null before the first.
+   */
   public @Nullable LentVersion lent() {
     return lent;
   }
 
   /**
-   * Returns whether the node has given a version back, and does not work with the published one
-   * yet. Until then, another version must not begin. If it takes too long, the node is broken.
+   * Returns whether the node has rolled back and is not yet healthy with the published version. No other rolling update may start until then. After the timeout, the node counts as broken and this returns false.
    */
   boolean isGoingBack(long now) {
     return lent != null && lent.isReturned() && worksSince == null && now - pendingSince <= timeout;
   }
 
-  /** Returns whether this content has failed here, so that nobody has to wait for an answer. */
+  /**
+   * Returns whether this content has already failed on this node, so that the outcome is known without waiting.
+   */
   boolean hasFailed(Version version) {
     return lent != null
         && lent.isReturned()
@@ -133,25 +163,27 @@ public final class RolloutParticipant {
         && lent.version().hasContentOf(version);
   }
 
-  /** Returns the part of this node in the rollout of the version with this number, for people. */
+  /**
+   * Returns this node's position and state in the rolling update of the given version number, for display.
+   */
   Place place(long number) {
     return lent == null || lent.version().number() != number
         ? new Place(position, Place.WAITS)
         : new Place(lent.position(), lent.isReturned() ? Place.RETURNED : lent.turn());
   }
 
-  /** Returns whether the node has a lent version. */
+  /**
+   * Returns whether a version is currently staged.
+   */
   public boolean isLent() {
     return lent != null && !lent.isReturned();
   }
 
   /**
-   * Takes a message of a publisher.
-   *
-   * @param published the newest published version here; null if there is none
-   * @param place the {@link Window#position} of this node; only the first one for a version counts,
-   *     so that the order stays the same
-   * @param rejected why this node does not accept the version; empty if it does
+   * Processes a query from a publisher.
+   * @param published the newest published version on this node; null if there is none
+   * @param place this node's {@link Window#position}; only the first value for a version is used, so that the order is stable
+   * @param rejected why this node rejects the version; empty if it accepts it
    */
   public Action heard(
       BatchQuery query, @Nullable Version published, String place, String rejected, long now) {
@@ -168,7 +200,7 @@ public final class RolloutParticipant {
       listen(query, now);
       if (query.window().takesBack(last.position())) {
         reason = "";
-        // Who ends a rollout by hand does not know its content.
+        // A manual abort does not know the content, so it is sent as a deletion.
         fault = next.deleted() ? "somebody has taken it back" : "";
         return Action.GIVE_BACK;
       }
@@ -182,7 +214,8 @@ public final class RolloutParticipant {
       position = place;
       rejection = rejected;
     } else if (!query.publisher().equals(askedBy)) {
-      rejection = rejected; // Somebody tries again, and a rule may have changed its mind.
+      // Another publisher is retrying, and a validation rule may give a different result.
+      rejection = rejected;
     }
     askedBy = query.publisher();
     if (!rejection.isEmpty() || !query.window().lendsTo(position)) {
@@ -193,8 +226,7 @@ public final class RolloutParticipant {
   }
 
   /**
-   * Returns whether the node needs the content for {@link #heard}: to check a version that it does
-   * not know, or to use it.
+   * Returns whether {@link #heard} needs the content, either to validate an unknown version or to stage it.
    */
   boolean needsContent(BatchQuery query, @Nullable Version published) {
     Version next = query.version();
@@ -209,13 +241,16 @@ public final class RolloutParticipant {
 
   private void listen(BatchQuery query, long now) {
     heardAt = now;
-    if (!query.publisher().equals(publisher)) { // No signature covers it, so the first one counts.
+    // The timeout is not signed, so only a publisher's first value is used.
+    if (!query.publisher().equals(publisher)) {
       publisher = query.publisher();
       timeout = query.timeout().toNanos();
     }
   }
 
-  /** Returns whether a message is not from who has lent the version, nor from a successor. */
+  /**
+   * Returns whether a message is neither from the publisher that staged the version nor from a legitimate successor.
+   */
   private boolean isForeign(BatchQuery query, LentVersion last, long now) {
     boolean isFree = publisher.isEmpty() || now - heardAt >= SUCCESSION.toNanos();
     return !query.isAbout(last.version())
@@ -223,14 +258,15 @@ public final class RolloutParticipant {
   }
 
   /**
-   * Returns whether a message is from before this node's turn, so that somebody has sent it again.
-   * Questions and the end by hand belong to no turn.
+   * Returns whether a message predates this node's batch and must therefore be a replay. Status requests and manual aborts belong to no batch.
    */
   private static boolean isOfEarlierTurn(BatchQuery query, LentVersion last) {
     return !query.version().deleted() && query.turn() > 0 && query.turn() < last.turn();
   }
 
-  /** Ends the part in a rollout if its version, or a newer one, was published. */
+  /**
+   * Clears the staged version if that version or a newer one has been published.
+   */
   public void published(@Nullable Version published) {
     if (lent != null && published != null && published.number() >= lent.version().number()) {
       lent = null;
@@ -238,8 +274,7 @@ public final class RolloutParticipant {
   }
 
   /**
-   * Takes the highest number that was taken back from all nodes, see {@link RolloutEnd}. What comes
-   * about it or a lower one has been sent again, and only makes this node give it back.
+   * Records the highest version number that was rolled back on all nodes; see {@link RolloutEnd}. A message about that number or a lower one is a replay, and can only make this node roll back.
    */
   void ended(long number) {
     ended = Math.max(ended, number);
@@ -251,16 +286,16 @@ public final class RolloutParticipant {
         && query.window().needsContent();
   }
 
-  /** Returns what the node gets with a message that lends it a version. */
+  /**
+   * Returns the staged version that results from a query.
+   */
   public LentVersion next(BatchQuery query) {
     return new LentVersion(query.version(), query.turn(), position, query.from());
   }
 
   /**
-   * The version of a message is in use.
-   *
-   * @param joint whether other keys got a version with the same message: then what does not work is
-   *     no fault of this content, which may be tried again alone
+   * Records that the version from a query has been staged.
+   * @param joint whether the same message staged other keys too. A failure is then not attributed to this content, which may be retried on its own
    */
   void taken(BatchQuery query, boolean joint, long now) {
     isJoint = joint;
@@ -270,15 +305,16 @@ public final class RolloutParticipant {
     reason = "";
   }
 
-  /** The node does not accept the version of the last message, for this reason. */
+  /**
+   * Records why the node rejects the version from the last query.
+   */
   public void rejected(String why) {
     rejection = why;
   }
 
   /**
-   * Takes how the effects of the last change are.
-   *
-   * @param what what does not work
+   * Processes the observed outcome of the last change.
+   * @param what a description of what is unhealthy
    */
   public Action observe(Effects effects, String what, long now) {
     if (effects == Effects.WORK) {
@@ -299,7 +335,9 @@ public final class RolloutParticipant {
     return Action.GIVE_BACK;
   }
 
-  /** Returns what the silence of the publisher demands. */
+  /**
+   * Returns {@code GIVE_BACK} if the publisher has been silent for too long, otherwise {@code NONE}.
+   */
   public Action due(long now) {
     if (!isLent() || remaining(now) > 0) {
       return Action.NONE;
@@ -309,20 +347,26 @@ public final class RolloutParticipant {
     return Action.GIVE_BACK;
   }
 
-  /** Returns the nanoseconds until a lent version has to be given back if nobody is heard. */
+  /**
+   * Returns the nanoseconds until the staged version must be rolled back unless a message arrives.
+   */
   public long remaining(long now) {
     int turn = lent == null || worksSince == null ? 1 : Math.max(1, lent.turn());
     return heardAt + SILENCE.toNanos() + (turn - 1) * Math.max(timeout, SLOT.toNanos()) - now;
   }
 
-  /** The published version is in use again. */
+  /**
+   * Records that the node has rolled back to the published version.
+   */
   public void gaveBack(long now) {
     lent = lent == null ? null : lent.returned(fault);
     worksSince = null;
     pendingSince = now;
   }
 
-  /** Returns why the lent version does not work, or was given back; empty if somebody said so. */
+  /**
+   * Returns why the staged version is not healthy or was rolled back; empty if the rollback was requested.
+   */
   String reason() {
     return reason;
   }
@@ -332,7 +376,9 @@ public final class RolloutParticipant {
     return fault;
   }
 
-  /** Returns the answer to a message; null if the publisher does not need one. */
+  /**
+   * Returns the response to a query; null if the publisher does not need one.
+   */
   public @Nullable BatchResponse answer(BatchQuery query, @Nullable Version published, long now) {
     BatchResponse answer = answer(query, published, query.version(), now);
     if (answer == null) {
@@ -377,7 +423,7 @@ public final class RolloutParticipant {
       return answer(State.RETURNED, "it has had " + last.version() + " already", now);
     }
     if (hasEnded(query)) {
-      return answer(State.RETURNED, "", now); // Somebody else has ended it.
+      return answer(State.RETURNED, "", now); // Another coordinator has rolled this version back.
     }
     if (!rejection.isEmpty()) {
       return answer(State.REJECTED, rejection, now);

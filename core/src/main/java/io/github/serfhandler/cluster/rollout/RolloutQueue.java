@@ -30,48 +30,62 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leads the rollouts for followed stores, one after the other: two at once could restart more of a
- * service than a turn may. Thread-safe; its thread is {@code rollouts}.
- *
- * <p>Only the last update of a key counts. If another one comes while a rollout of the key runs,
- * the nodes give the version back, and then the new one goes out.
- *
- * <p>Changes of a product that came together go from node to node as one {@link ChangeSet}: 50 keys
- * are one restart of each program, not 50. If that does not work, each half of them is tried by
- * itself, so that one wrong value does not hold up the others.
+ * Runs the rolling updates for changes in configuration sources one at a time, because two concurrent updates could restart more instances of a service than a batch allows. Thread-safe; its thread is {@code rollouts}.
+ * <p>Only the latest update of a key is kept. If a new update arrives during a rolling update of that key, the nodes roll back, and then the new update is rolled out.
+ * <p>Changes to one product that arrive together are rolled out as one {@link ChangeSet}, so that 50 keys cause one restart of each program rather than 50. If the set fails, each half is retried separately, so that one bad value does not block the others.
  */
 public final class RolloutQueue implements AutoCloseable {
-  /** Receives how the rollout of an update has ended, on the thread of the queue. */
+  /**
+   * Receives the outcome of an update's rollout, on the queue's thread.
+   */
   public interface Owner {
-    /** The update works on all nodes, or needs no turns. It has to be signed and published. */
+    /**
+     * Called when the update is healthy on all nodes or needs no batches. The owner must sign and publish it.
+     */
     void works(Update update) throws InterruptedException;
 
-    /** The update cannot be published. */
+    /**
+     * Called when the update cannot be published.
+     */
     void ended(Update update, End how, String reason) throws InterruptedException;
   }
 
-  /** A content that is not tried again. */
+  /**
+   * A content that has failed and is not retried.
+   */
   private record Failed(Update update, String reason) {}
 
-  /** An update that waits for its rollout, or has one. */
+  /**
+   * An update that is queued or being rolled out.
+   */
   private record Wanted(Update update, boolean isFirst, Owner owner) {
-    /** Returns whether both can go together. */
+    /**
+     * Returns whether both updates can be in the same change set.
+     */
     boolean fits(Wanted other) {
       return update.key().product().equals(other.update.key().product())
           && isFirst == other.isFirst;
     }
   }
 
-  /** A rollout that runs, for one or several updates. */
+  /**
+   * A rolling update in progress, for one or more updates.
+   */
   private record Running(List<Wanted> wanted, RolloutCoordinator lead) {}
 
-  /** How long the first change waits for others, which a store may report one by one. */
+  /**
+   * How long the first change waits for further changes, which a source may report one by one.
+   */
   private static final long GATHER_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** The size of the contents that go together if nodes can fetch them from here. */
+  /**
+   * Maximum total content size of a change set if nodes can fetch it from this node.
+   */
   private static final int MAX_BYTES = 256 * 1024;
 
-  /** The same if they have to fit into a message. */
+  /**
+   * Maximum total content size of a change set if it must fit into a message.
+   */
   private static final int MAX_MESSAGE_BYTES = 350;
 
   private final RolloutCoordinator.Host host;
@@ -85,21 +99,29 @@ public final class RolloutQueue implements AutoCloseable {
   @GuardedBy("this")
   private final Map<Key, Failed> failed = new HashMap<>();
 
-  /** When the first of the waiting updates came. */
+  /**
+   * When the oldest queued update arrived.
+   */
   @GuardedBy("this")
   private long waitingSince;
 
-  /** The halves of sets that did not work, the next one first. They go before all others. */
+  /**
+   * The halves of failed change sets, in the order of their retry. They take precedence over all other updates.
+   */
   @GuardedBy("this")
   private final Deque<List<Wanted>> halves = new ArrayDeque<>();
 
-  /** Only for the thread of the queue. */
+  /**
+   * Confined to the queue's thread.
+   */
   private @Nullable Running running;
 
   /** When the next message is due. */
   private long due;
 
-  /** Creates an empty queue without a thread. */
+  /**
+   * Creates an empty queue. The thread is not started.
+   */
   public RolloutQueue(
       RolloutCoordinator.Host host, RolloutCoordinator.Options options, Replica replica) {
     this.host = host;
@@ -113,8 +135,7 @@ public final class RolloutQueue implements AutoCloseable {
   }
 
   /**
-   * Has an update published in turns, in place of an earlier one of the key.
-   *
+   * Queues an update for a rolling update, replacing any earlier update of the same key.
    * @param isFirst see {@link Rollout#ofStore}
    */
   public void add(Update update, boolean isFirst, Owner owner) {
@@ -130,14 +151,18 @@ public final class RolloutQueue implements AutoCloseable {
     worker.signal();
   }
 
-  /** Returns why the content of an update is not tried again; empty if it may work. */
+  /**
+   * Returns why the content of an update is not retried; empty if it has not failed.
+   */
   public synchronized Optional<String> failure(Update update) {
     return Optional.ofNullable(failed.get(update.key()))
         .filter(last -> isSame(last.update, update))
         .map(Failed::reason);
   }
 
-  /** Ends the rollout of a key, which the nodes shall not get any more. */
+  /**
+   * Removes a key's update from the queue, and aborts its rolling update if that is in progress.
+   */
   public void remove(Key key) {
     Wanted removed;
     synchronized (this) {
@@ -149,7 +174,9 @@ public final class RolloutQueue implements AutoCloseable {
     }
   }
 
-  /** Returns whether two updates bring the nodes the same content, whatever their numbers. */
+  /**
+   * Returns whether two updates have the same content, regardless of their version numbers.
+   */
   private static boolean isSame(Update one, Update other) {
     return one.version().hasContentOf(other.version()) && one.order().equals(other.order());
   }
@@ -175,9 +202,12 @@ public final class RolloutQueue implements AutoCloseable {
     return replica.store().newest(wanted.update.key()).map(Version::deleted).orElse(true);
   }
 
-  /** Returns what is left of the next half; without one, all updates that wait. */
+  /**
+   * Returns the remaining updates of the next half of a failed set, or all queued updates if there is no such half.
+   */
   @GuardedBy("this")
-  @SuppressWarnings("ReferenceEquality") // What was added again waits behind the others.
+  // Compared by identity, so that an update which was added again waits behind the others.
+  @SuppressWarnings("ReferenceEquality")
   private Collection<Wanted> candidates() {
     while (!halves.isEmpty()) {
       List<Wanted> left = new ArrayList<>();
@@ -194,12 +224,14 @@ public final class RolloutQueue implements AutoCloseable {
     return waiting.values();
   }
 
-  /** Returns the first update, and those that can go from node to node with it. */
+  /**
+   * Returns the first update and those that can share a change set with it.
+   */
   private synchronized List<Wanted> next(int maxBytes) throws InterruptedException {
     List<Wanted> next = new ArrayList<>();
     int bytes = 0;
     for (Wanted wanted : candidates()) {
-      // New keys may need no turns.
+      // New keys are kept apart because they may not need batches.
       if (next.isEmpty() || (wanted.fits(next.get(0)) && isNew(wanted) == isNew(next.get(0)))) {
         bytes += wanted.update.key().name().length() + wanted.update.fileBytes().length;
         if (next.size() == ChangeSet.MAX_KEYS || (!next.isEmpty() && bytes > maxBytes)) {
@@ -212,14 +244,13 @@ public final class RolloutQueue implements AutoCloseable {
   }
 
   /**
-   * Sends the next message if it is due. Only for the thread of the queue, or a test without it.
-   *
+   * Sends the next message if it is due. Only the queue's thread may call this, or a test that has not started the thread.
    * @return the nanoseconds until the next call
    */
   public long step() throws InterruptedException {
     long early = due - host.nanoTime();
     if (running != null && early > 0) {
-      return early; // Another key was added.
+      return early; // The thread was woken early because another key was added.
     }
     long gathering = running == null ? gathering() : 0;
     if (gathering > 0) {
@@ -228,7 +259,7 @@ public final class RolloutQueue implements AutoCloseable {
     Duration pause;
     try {
       pause = lead();
-    } catch (SerfException e) { // The agent restarts, perhaps. The nodes wait for two minutes.
+    } catch (SerfException e) { // The Serf agent may be restarting. The nodes wait for two minutes.
       pause = Rollout.ROUND;
     }
     due = host.nanoTime() + pause.toNanos();
@@ -257,8 +288,7 @@ public final class RolloutQueue implements AutoCloseable {
   }
 
   /**
-   * Starts a rollout; returns null if somebody on another node leads one of the key, or has ended
-   * it by now.
+   * Starts the next rolling update. Returns null if another node is coordinating or has already published each of its keys.
    */
   private @Nullable Running begin() throws InterruptedException {
     AgentStats agent = host.stats();
@@ -307,12 +337,15 @@ public final class RolloutQueue implements AutoCloseable {
     long number = now.lead.update().version().number();
     for (Wanted wanted : now.wanted) {
       boolean unused = remove(wanted);
-      wanted.owner.works(wanted.update.withNumber(number)); // Also if the store has another value.
+      // Publish even if the source has a newer value by now.
+      wanted.owner.works(wanted.update.withNumber(number));
     }
     withdraw(now.lead);
   }
 
-  /** The nodes have the content by now, or do not need it. */
+  /**
+   * Stops offering the content, which the nodes either have by now or do not need.
+   */
   private void withdraw(RolloutCoordinator lead) throws InterruptedException {
     if (lead.isOffered()) {
       try {
@@ -349,15 +382,15 @@ public final class RolloutQueue implements AutoCloseable {
   }
 
   private synchronized void halve(List<Wanted> set) {
-    if (areWanted(set)) { // Otherwise the store has other values by now.
+    // Only split the set if the source has not changed its values in the meantime.
+    if (areWanted(set)) {
       halves.addFirst(set.subList(set.size() / 2, set.size()));
       halves.addFirst(set.subList(0, set.size() / 2));
     }
   }
 
   /**
-   * Ends the thread. The nodes keep the version for two minutes, in which the next process, or
-   * another node that follows the store, can continue.
+   * Stops the thread. The nodes keep a staged version for two minutes, during which the next process, or another node that syncs from the source, can resume the rolling update.
    */
   @Override
   public void close() {

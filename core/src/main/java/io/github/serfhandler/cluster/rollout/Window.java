@@ -8,27 +8,31 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which nodes may take a lent version, and which keep it. Immutable.
- *
- * <p>Each node has a position in the order of a key, {@link #position}. So a message of any length
- * of the fleet needs only these three:
- *
- * @param after nodes behind this position are asked
- * @param until and up to this one
- * @param keep nodes up to here may have the version, all others give it back; null for a question
- *     that changes nothing
+ * The range of nodes that may stage a version, and the range that keeps it. Immutable.
+ * <p>Each node has a {@link #position} in the update order of a key, so three positions describe a batch in a cluster of any size.
+ * @param after the exclusive lower bound of the nodes that must respond
+ * @param until the inclusive upper bound of the nodes that must respond
+ * @param keep nodes up to this position may have the version, and all others roll it back; null for a status request, which changes nothing
  */
 public record Window(String after, String until, @Nullable String keep) {
-  /** Before all positions. */
+  /**
+   * The position before all nodes.
+   */
   static final String FIRST = "0";
 
-  /** Behind all positions. */
+  /**
+   * The position after all nodes.
+   */
   static final String LAST = "2";
 
-  /** Asks all nodes whether they accept the version. */
+  /**
+   * The window that asks all nodes whether they accept the version.
+   */
   public static final Window QUESTION = new Window(FIRST, LAST, null);
 
-  /** Changes nothing, but whoever leads the rollout loses it to the sender. */
+  /**
+   * The window that changes no version but makes the sender the coordinator.
+   */
   static final Window TAKEOVER = new Window(LAST, LAST, LAST);
 
   private static final int HASH = 6;
@@ -49,11 +53,8 @@ public record Window(String after, String until, @Nullable String keep) {
   }
 
   /**
-   * Returns the position of a node, the same for each version of the key, so that two rollouts meet
-   * at the first node.
-   *
-   * @param usesKey whether a file or a rule of the node uses the key, and its services work: those
-   *     nodes come first, because the others prove nothing
+   * Returns a node's position in the update order. It is the same for every version of the key, so that two concurrent rolling updates collide on the first node.
+   * @param usesKey whether a file or a rule on the node uses the key and its services are healthy. Such nodes come first, because the others cannot verify the change
    */
   public static String position(String node, Key key, boolean usesKey) {
     byte[] hash = Sha256.of((node + "\n" + key).getBytes(StandardCharsets.UTF_8));
@@ -61,32 +62,44 @@ public record Window(String after, String until, @Nullable String keep) {
     return (usesKey ? "0" : "1") + text.substring(0, HASH);
   }
 
-  /** Returns whether the node at this position has to answer. */
+  /**
+   * Returns whether the node at this position must respond.
+   */
   boolean asks(String position) {
     return position.compareTo(after) > 0 && position.compareTo(until) <= 0;
   }
 
-  /** Returns whether it is the turn of the node at this position. */
+  /**
+   * Returns whether the node at this position is in the batch that stages the version.
+   */
   boolean lendsTo(String position) {
     return keep != null && asks(position) && position.compareTo(keep) <= 0;
   }
 
-  /** Returns whether the node at this position gives the version back if it has it. */
+  /**
+   * Returns whether the node at this position must roll back if it has staged the version.
+   */
   boolean takesBack(String position) {
     return keep != null && position.compareTo(keep) > 0;
   }
 
-  /** Returns whether a node has to read the version for it: to check it, or to use it. */
+  /**
+   * Returns whether nodes need the content, to validate it or to stage it.
+   */
   public boolean needsContent() {
     return keep == null || lends();
   }
 
-  /** Returns whether a node can get the version. */
+  /**
+   * Returns whether any node can stage the version with this window.
+   */
   boolean lends() {
     return keep != null && keep.compareTo(after) > 0;
   }
 
-  /** Returns whether nodes give the version back, and none can get it. */
+  /**
+   * Returns whether this window only rolls nodes back and stages the version on none.
+   */
   boolean isReturn() {
     return keep != null && !lends();
   }
@@ -100,7 +113,9 @@ public record Window(String after, String until, @Nullable String keep) {
     return new Window(parts[0], parts[1], parts.length == 3 ? parts[2] : null);
   }
 
-  /** Returns the positions with blanks between them. */
+  /**
+   * Returns the positions, separated by spaces.
+   */
   @Override
   public String toString() {
     return after + " " + until + (keep == null ? "" : " " + keep);

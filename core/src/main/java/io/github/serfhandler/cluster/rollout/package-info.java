@@ -1,8 +1,5 @@
 /**
- * Gives a new version of a key to one node first, then to more, and publishes it only after all of
- * them have said that it works. {@link io.github.serfhandler.cluster.rollout.Rollout} leads, {@link
- * io.github.serfhandler.cluster.rollout.RolloutParticipant} follows; both are state machines
- * without clock, threads and network. Called by {@code app}.
+ * Rolling updates: a new version of a key is staged on one node, then on growing batches, and is published only after all nodes have reported that they are healthy. {@link io.github.serfhandler.cluster.rollout.Rollout} is the coordinator's side and {@link io.github.serfhandler.cluster.rollout.RolloutParticipant} the participant's side. Both are state machines without clock, threads or network. Called by {@code app}.
  */
 @NullMarked
 package io.github.serfhandler.cluster.rollout;

@@ -20,20 +20,19 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Finds members that nobody misses although they fail or do not answer. Stateless.
- *
- * <p>Serf lists the former name of a machine for a day: for some seconds as alive, then as failed.
- * A machine that was drained before its reboot fails like any other.
+ * Identifies failed or silent members whose absence is expected: renamed nodes and drained nodes. Stateless.
+ * <p>Serf lists the former name of a renamed machine for a day, for a few seconds as alive and then as failed. A machine that was drained before a reboot is listed as failed like any other.
  */
 public final class AbsentNodes {
-  /** How long a drained machine may stay off before that is a warning. */
+  /**
+   * How long a drained machine may stay down before a warning is reported.
+   */
   private static final Duration MAX_REBOOT = Duration.ofMinutes(15);
 
   private AbsentNodes() {}
 
   /**
-   * Returns the failed members at whose address one other is alive. An address that several nodes
-   * have, behind a common one, tells nothing.
+   * Returns the failed members whose address is used by exactly one alive member. An address that several alive nodes share is no evidence of a rename.
    */
   public static Set<String> renamed(Catalog catalog) {
     Map<String, List<String>> places = alive(catalog);
@@ -47,7 +46,9 @@ public final class AbsentNodes {
     return names;
   }
 
-  /** Returns those of the silent nodes that Serf has not yet noticed to have another name. */
+  /**
+   * Returns the silent nodes that have been renamed but that Serf still lists as alive under the old name.
+   */
   static Set<String> justRenamed(Catalog catalog, Set<String> silent) {
     Set<String> names = new HashSet<>();
     for (List<String> place : alive(catalog).values()) {
@@ -58,7 +59,9 @@ public final class AbsentNodes {
     return names;
   }
 
-  /** Returns the names of the alive members by the addresses of their Serf agents. */
+  /**
+   * Returns the names of the alive members, grouped by the address of their Serf agent.
+   */
   private static Map<String, List<String>> alive(Catalog catalog) {
     Map<String, List<String>> places = new HashMap<>();
     for (Node node : catalog.nodes()) {
@@ -71,7 +74,9 @@ public final class AbsentNodes {
     return places;
   }
 
-  /** Returns those of these nodes that have services, and said last that all are drained. */
+  /**
+   * Returns those of the given nodes that have services and last reported all of them as drained.
+   */
   static Set<String> drained(Catalog catalog, Set<String> names) {
     return names.stream()
         .filter(name -> catalog.node(name).filter(AbsentNodes::isDrained).isPresent())
@@ -79,10 +84,8 @@ public final class AbsentNodes {
   }
 
   /**
-   * Returns a warning for the drained nodes that failed more than 15 minutes ago, and a note for
-   * the other drained nodes.
-   *
-   * @param now in milliseconds since 1970
+   * Returns a warning for the drained nodes that failed more than 15 minutes ago, and a note for the other drained nodes.
+   * @param now the current time in epoch milliseconds
    */
   static List<Problem> ofDrained(Set<String> drained, KnownNodes known, long now) {
     Set<String> recent = new TreeSet<>(drained);
@@ -104,7 +107,9 @@ public final class AbsentNodes {
     return problems;
   }
 
-  /** Returns the note about drained nodes that have failed or do not answer; none without any. */
+  /**
+   * Returns a note about drained nodes that have failed or do not respond; empty if there are none.
+   */
   static List<Problem> note(Set<String> drained) {
     return drained.isEmpty()
         ? List.of()

@@ -46,37 +46,45 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the resident agent knows of the other nodes: it remembers them, answers their questions, and
- * asks them while somebody looks. Thread-safe.
- *
- * <p>It asks once after its start, at a random moment, so that the others learn that it is there.
- * Then it is quiet until {@link #look}, but for {@link SerfOnlyDetector}. While a person looks, it
- * asks every five seconds; for programs, which look at all nodes again and again, one of the nodes
- * asks each second. Who does not answer, or has other keys, is asked again, and is shown if that
- * changes nothing: a restart of serf-handler is no problem.
+ * The daemon's view of the other nodes. It remembers them, responds to their status queries, and queries them while someone is watching the status. Thread-safe.
+ * <p>The monitor sends one query at a random time after startup, so that other nodes learn that serf-handler runs here. Apart from {@link SerfOnlyDetector}, it then sends nothing until {@link #look} is called. While a person is watching, it queries every five seconds. For monitoring programs, which poll every node, the whole cluster sends about one query per second. A node that does not respond or has different configuration is queried again and is only reported if that persists, so a restart of serf-handler is not reported as a problem.
  */
 public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
-  /** How long a problem of the cluster must last: Serf may be restarting on a node. */
+  /**
+   * How long a cluster problem must last before it is reported, since Serf may be restarting on a node.
+   */
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
-  /** Within this time for each node, all tell that they have started: it may have been together. */
+  /**
+   * The jitter of the startup query per cluster member, since all nodes may have started together.
+   */
   private static final long START_NANOS = Duration.ofMillis(50).toNanos();
 
   private static final long PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
 
-  /** For programs, all nodes together ask about once in this time. */
+  /**
+   * The average cluster-wide interval between queries on behalf of monitoring programs.
+   */
   private static final long SHARE_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** How long a person is taken to look at a page that has asked. */
+  /**
+   * How long a person is assumed to keep watching a page after its last request.
+   */
   private static final long LOOK_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /** How long answers count, at least. */
+  /**
+   * Minimum time for which responses stay valid.
+   */
   private static final long VALID_NANOS = Duration.ofMinutes(2).toNanos();
 
-  /** How long it takes until answers are shown, if a node is silent. */
+  /**
+   * How long a query takes to produce results if a node is silent.
+   */
   private static final long ANSWERS_NANOS = Duration.ofSeconds(10).toNanos();
 
-  /** How long answers tell how far a change in turns is. */
+  /**
+   * How long responses stay valid as a source of rolling update progress.
+   */
   private static final long ROLLOUT_NANOS = Duration.ofSeconds(30).toNanos();
 
   private static final long WRITE_NANOS = Duration.ofSeconds(2).toNanos();
@@ -94,7 +102,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   private final SerfOnlyDetector serfOnly;
   private final WorkerThread worker = new WorkerThread();
 
-  // Used by the thread that follows the agent.
+  // Confined to the thread that polls the Serf agent.
   private @Nullable StateFile file;
   private KnownNodes written = KnownNodes.NONE;
   private long writtenAt;
@@ -108,18 +116,26 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   @GuardedBy("this")
   private KnownNodes known = KnownNodes.NONE;
 
-  /** Whether a question has shown where serf-handler runs. Before, the file would be wrong. */
+  /**
+   * Whether a query has shown on which nodes serf-handler runs. Until then, the state file would be wrong.
+   */
   private volatile boolean hasAnswers;
 
-  /** When to ask next; null for not at all. */
+  /**
+   * The {@code nanoTime} of the next query; null if none is scheduled.
+   */
   @GuardedBy("this")
   private @Nullable Long due;
 
-  /** When all were asked last. */
+  /**
+   * When the last query of all nodes started.
+   */
   @GuardedBy("this")
   private long askedAt;
 
-  /** When somebody looked last, and when a person did; null if nobody has. */
+  /**
+   * When anyone last requested the status; null if never. {@code watchedAt} counts only requests by a person.
+   */
   @GuardedBy("this")
   private @Nullable Long lookedAt;
 
@@ -132,18 +148,24 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   @GuardedBy("this")
   private ConsumerReports uses = ConsumerReports.NONE;
 
-  /** What {@link ClusterStatus#found} returns for it. */
+  /**
+   * The cached result of {@link ClusterStatus#found} for {@code status}.
+   */
   @GuardedBy("this")
   private Map<String, Long> found = Map.of();
 
-  /** When a program looked last, and how long after the time before; null if none has. */
+  /**
+   * When a monitoring program last requested the status; null if never. {@code scrapeInterval} is the time between its last two requests.
+   */
   @GuardedBy("this")
   private @Nullable Long scrapedAt;
 
   @GuardedBy("this")
   private long scrapeInterval;
 
-  /** The least time from the last question to the next one for programs; negative if not drawn. */
+  /**
+   * The randomized minimum interval between the last query and the next one for monitoring programs; negative if not yet chosen.
+   */
   @GuardedBy("this")
   private long share = -1;
 
@@ -158,11 +180,15 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   @GuardedBy("this")
   private boolean isAsking;
 
-  /** When the question of {@link #status} was asked. */
+  /**
+   * When the query that produced {@link #status} was sent.
+   */
   @GuardedBy("this")
   private long statusAt;
 
-  /** The last problems of the cluster, and what they were made from: there may be many members. */
+  /**
+   * The cached cluster problems and their inputs. Computing them is expensive with many members.
+   */
   @GuardedBy("this")
   private List<Problem> cluster = List.of();
 
@@ -170,11 +196,10 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   private List<?> clusterBasis = List.of();
 
   /**
-   * Creates it without a thread, and adds its parts to the problems.
-   *
-   * @param agent returns a new connection to the Serf agent
-   * @param problems what this node tells others
-   * @param version the version of this program
+   * Creates a monitor and registers its problem sources. The thread is not started yet.
+   * @param agent supplies a new connection to the Serf agent
+   * @param problems the problems that this node reports to others
+   * @param version the version of serf-handler
    */
   public ClusterMonitor(
       Supplier<SerfClient> agent,
@@ -199,24 +224,29 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     problems.foundElsewhere(this::foundElsewhere);
   }
 
-  /** Returns who asks why services of other nodes are out of service; closed with this. */
+  /**
+   * Returns the component that queries other nodes for the reasons why their services are down. It is closed with this monitor.
+   */
   public ReasonQueries reasons() {
     return reasons;
   }
 
-  /** Returns who knows whether this node reaches the services that it uses; closed with this. */
+  /**
+   * Returns the monitor that checks whether this node reaches the services it consumes. It is closed with this monitor.
+   */
   public ReachabilityMonitor reach() {
     return reach;
   }
 
-  /** Returns which services this node uses, and the others while a person looks. */
+  /**
+   * Returns this node's consumer reports and, while a person is watching, those of the other nodes.
+   */
   public synchronized List<ConsumerReport> uses() {
     return presentUses().all();
   }
 
   /**
-   * Returns the changes in turns: those that this node hears of, and those of other products as far
-   * as their nodes have just told them.
+   * Returns the rolling updates in progress: those that this node takes part in, and those of other products that their nodes have recently reported.
    */
   public synchronized List<RolloutProgress> rollouts(List<RolloutProgress> own) {
     if (nanoTime.getAsLong() - statusAt > ROLLOUT_NANOS) {
@@ -238,9 +268,8 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Uses these from now on. To be called by the thread that follows the agent.
-   *
-   * @param next has the nodes that an earlier process knew
+   * Sets the state file and the configuration to report. Must be called by the thread that polls the Serf agent.
+   * @param next the file with the nodes that an earlier process knew
    */
   public void use(StateFile next, @Nullable ConfigFreshness ownKeys) {
     file = next;
@@ -294,8 +323,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Writes the known nodes if they have changed, at most once in two seconds. To be called by the
-   * thread that follows the agent.
+   * Saves the known nodes if they have changed, at most once every two seconds. Must be called by the thread that polls the Serf agent.
    */
   public void writeStatus() {
     if (nanoTime.getAsLong() - writtenAt > WRITE_NANOS) {
@@ -318,9 +346,8 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Has the other nodes asked soon, because somebody wants to see the problems. Does not wait.
-   *
-   * @param isUrgent whether it is a person, and not a program that asks again and again
+   * Schedules a query of the other nodes because someone has requested the problems. Does not block.
+   * @param isUrgent whether the request is from a person rather than from a polling program
    */
   public void look(boolean isUrgent) {
     List<String> down;
@@ -343,8 +370,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns when to ask for a program that looks now. It gets the answers with its next look, so
-   * one that comes regularly has them asked shortly before that.
+   * Returns the delay before querying on behalf of a monitoring program that is polling now. The program receives the results with its next poll, so if it polls regularly, the query is sent shortly before that.
    */
   synchronized long waitForProgram(long now) {
     long interval = scrapedAt == null || now - scrapedAt > VALID_NANOS ? 0 : now - scrapedAt;
@@ -363,7 +389,9 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     return snapshot.catalog().nodes().size();
   }
 
-  /** Asks if it is time; returns the nanoseconds until then. */
+  /**
+   * Sends the status query if it is due, and returns the nanoseconds until the next call.
+   */
   private long ask() throws InterruptedException {
     Snapshot seen;
     KnownNodes nodes;
@@ -389,7 +417,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
           wantsUses()
               ? worker.interruptibly(() -> query.uses(QueryEnd.TIMEOUT, Optional.empty()))
               : ConsumerReports.NONE);
-      // A package that was removed leaves it; other nodes would not miss this process.
+      // Uninstalling the package leaves this tag behind. With it, other nodes would not notice if this process stopped.
       if (seen.catalog().node(seen.self()).filter(KnownNodes::isRemoved).isPresent()) {
         client.setTags(TagChange.none().delete(KnownNodes.REMOVED_TAG));
       }
@@ -401,7 +429,8 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
       if (due == null && (isRecent(watchedAt) || !hasAnswers)) {
         due = askedAt + PAUSE_NANOS;
       } else if (due == null && isRecent(lookedAt) && !status.problems(snapshot).isEmpty()) {
-        due = askedAt + Math.max(PAUSE_NANOS, SHARE_NANOS * members() / 10); // Until it is mended.
+        // Keep querying until the problem is resolved.
+        due = askedAt + Math.max(PAUSE_NANOS, SHARE_NANOS * members() / 10);
       }
     }
     return 0;
@@ -412,7 +441,9 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     return look != null && nanoTime.getAsLong() - look < LOOK_NANOS;
   }
 
-  /** Returns whether a person looks, or a user does not reach a service. */
+  /**
+   * Returns whether consumer reports are needed: a person is watching, or a consumer cannot reach a service.
+   */
   private synchronized boolean wantsUses() {
     return isRecent(watchedAt)
         || !reach.problems().isEmpty()
@@ -433,10 +464,8 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns the answer to {@link ConsumerReports#QUERY}, a {@link ReachabilityQuery} or {@link
-   * SerfOnlyNodes#QUERY}; empty for none.
-   *
-   * @throws io.github.serfhandler.json.JsonException if the payload is not valid
+   * Returns the response to {@link ConsumerReports#QUERY}, a {@link ReachabilityQuery} or {@link SerfOnlyNodes#QUERY}; empty for no response.
+   * @throws io.github.serfhandler.json.JsonException if the payload is invalid
    */
   public byte[] answerAboutOthers(QueryEvent query) {
     byte[] payload = query.payload().bytes();
@@ -453,7 +482,9 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
         : new byte[0];
   }
 
-  /** Returns the answer to the {@link NodeStatus#QUERY} of another node. */
+  /**
+   * Returns the response to another node's {@link NodeStatus#QUERY}.
+   */
   public byte[] answer(String asker) {
     Snapshot seen;
     KnownNodes nodes;
@@ -490,7 +521,8 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
             why,
             known,
             status,
-            known.isComplete() ? now / MINUTE_MILLIS : now); // Drains become problems with age.
+            // The time is an input because a drain becomes a problem as it ages.
+            known.isComplete() ? now / MINUTE_MILLIS : now);
     if (!basis.equals(clusterBasis)) {
       Evidence evidence = new Evidence(why, known, status.isFailedForOthers(snapshot.self()));
       cluster = ClusterProblems.of(snapshot, evidence, now);
@@ -507,7 +539,9 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     return isValid() ? found : Map.of();
   }
 
-  /** Returns whether the last answers still count. */
+  /**
+   * Returns whether the last responses are still valid.
+   */
   @GuardedBy("this")
   private boolean isValid() {
     long now = nanoTime.getAsLong();
@@ -515,7 +549,9 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     return lookedAt != null && now - lookedAt <= valid && now - statusAt <= valid;
   }
 
-  /** Ends the thread, and writes what is known. */
+  /**
+   * Stops the threads and saves the known nodes.
+   */
   @Override
   public void close() {
     worker.close();

@@ -28,31 +28,28 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * What is wrong with the cluster as one node sees it: nodes that failed or run apart, services
- * without an instance in service, tags that cannot be read, instances that only the mass-loss guard
- * keeps. Confined to one call of {@link #of}.
- *
- * <p>A node that sees no other has this one problem: whatever else it sees follows from that. A
- * drained instance or a standby is no problem while others are in service. The reboot of a drained
- * node is only a note for the first 15 minutes.
+ * Computes the cluster's problems from one node's point of view: nodes that have failed or split off, services with no instance in rotation, invalid tags, and instances that only the mass-loss guard retains. Confined to one call of {@link #of}.
+ * <p>A node that sees no other node reports only that, because its other observations follow from it. A drained or standby instance is not a problem while other instances are in rotation. The reboot of a drained node is only a note for the first 15 minutes.
  */
 public final class ClusterProblems {
-  /** The text of the problem of a node that is alone although it knows others. */
+  /**
+   * The problem text for a node that sees no other node although it has seen others before.
+   */
   public static final String ALONE = "this node sees no other";
 
-  /** The text of the problem of nodes that have failed. */
+  /**
+   * The problem text for failed nodes.
+   */
   static final String FAILED = "node failed";
 
   private static final int MAX_NAMES = 3;
   private static final String UNDRAIN = "bring it back there: serf-handler undrain";
 
   /**
-   * What is known beside the members. Immutable.
-   *
-   * @param reasons why instances are out of service
-   * @param known the nodes from before
-   * @param isFailedForOthers for nodes that have failed here, whether they have failed for all
-   *     others that were asked; without those about which nobody was asked
+   * The information that is available in addition to the member list. Immutable.
+   * @param reasons why instances are down
+   * @param known the nodes that were seen earlier
+   * @param isFailedForOthers for each node that this node sees as failed, whether all other queried nodes agree; has no entry if no other node was asked
    */
   public record Evidence(
       DownReasons reasons, KnownNodes known, Map<String, Boolean> isFailedForOthers) {
@@ -65,24 +62,36 @@ public final class ClusterProblems {
   private static final class Service {
     int inService;
 
-    /** The nodes that have failed. */
+    /**
+     * The failed nodes that run the service.
+     */
     final Set<String> failed = new TreeSet<>();
 
-    /** The alive nodes where it is out of service, with the reason; empty if it is not known. */
+    /**
+     * The alive nodes on which the service is down, with the reason; the reason is empty if unknown.
+     */
     final Map<String, Reason> reasons = new TreeMap<>();
 
-    /** Those of them where it should be in service. */
+    /**
+     * The alive nodes on which the service is down unexpectedly.
+     */
     final Set<String> broken = new TreeSet<>();
 
-    /** Whether all others are out of service, too, so that all stay in use. */
+    /**
+     * Whether all instances are down, so that the service fails open.
+     */
     boolean isKept;
 
-    /** Returns whether somebody has drained all instances on alive nodes. */
+    /**
+     * Returns whether all instances that are down on alive nodes were drained.
+     */
     boolean isDrained() {
       return reasons.values().stream().allMatch(reason -> reason.code() == Code.DRAINED);
     }
 
-    /** Returns whether all instances are drained, which changes nothing. */
+    /**
+     * Returns whether all instances are drained and therefore stay in rotation through fail-open.
+     */
     boolean isInUse() {
       return isKept && isDrained();
     }
@@ -91,7 +100,7 @@ public final class ClusterProblems {
       Reason reason =
           all.of(service.product(), service.service(), node.instance(service)).orElse(Reason.NONE);
       reasons.put(node.name(), reason);
-      // Where nobody answers, nobody checks: somebody has set the tag.
+      // Without a reason, no health check is involved: the tag was set manually.
       if (!reason.equals(Reason.NONE) && !reason.isPlanned() && !service.isStandby()) {
         broken.add(node.name());
       }
@@ -130,9 +139,8 @@ public final class ClusterProblems {
   }
 
   /**
-   * Returns the problems that a node sees.
-   *
-   * @param now in milliseconds since 1970
+   * Returns the cluster problems that a node sees.
+   * @param now the current time in epoch milliseconds
    */
   public static List<Problem> of(Snapshot snapshot, Evidence evidence, long now) {
     ClusterProblems found = new ClusterProblems(snapshot, evidence, now);
@@ -143,7 +151,7 @@ public final class ClusterProblems {
   private void addAll() {
     Set<String> renamed = AbsentNodes.renamed(snapshot.catalog());
     for (Node node : snapshot.catalog().nodes()) {
-      // Serf can take this node itself for one that leaves.
+      // Serf may list the local node itself as leaving.
       boolean isSelf = node.name().equals(snapshot.self());
       alive += node.status() == MemberStatus.ALIVE && !isSelf ? 1 : 0;
       if (node.status() == MemberStatus.FAILED && !renamed.contains(node.name())) {
@@ -216,9 +224,12 @@ public final class ClusterProblems {
     }
   }
 
-  /** Adds what is wrong with services, and the failed nodes. */
+  /**
+   * Adds the problems of services and of failed nodes.
+   */
   private void addServices() {
-    Map<Set<String>, List<String>> lost = new LinkedHashMap<>(); // By the nodes that had them.
+    // Services without any instance, grouped by the failed nodes that ran them.
+    Map<Set<String>, List<String>> lost = new LinkedHashMap<>();
     List<String> reduced = new ArrayList<>();
     Map<String, RotationCount> inUse = RotationCount.of(snapshot.catalog());
     List<Problem> drained = new ArrayList<>();
@@ -281,7 +292,9 @@ public final class ClusterProblems {
     }
   }
 
-  /** Adds problems of one service each; many with the same nodes and remedy become one. */
+  /**
+   * Adds per-service problems. If many have the same nodes and remedy, they are merged into one.
+   */
   private void addShort(List<Problem> found, Function<List<String>, Problem> summary) {
     Map<List<Object>, List<Problem>> alike = new LinkedHashMap<>();
     for (Problem one : found) {
@@ -294,7 +307,8 @@ public final class ClusterProblems {
         continue;
       }
       Problem first = some.get(0);
-      boolean isDrained = undrainable.contains(first.about()); // Without a name it means all.
+      // Without a service name, undrain applies to all services.
+      boolean isDrained = undrainable.contains(first.about());
       problems.add(
           summary
               .apply(some.stream().map(Problem::about).toList())
@@ -327,7 +341,9 @@ public final class ClusterProblems {
     return services;
   }
 
-  /** Returns the problem of a service that no alive node has in service. */
+  /**
+   * Returns the problem for a service that is down on every alive node.
+   */
   private static Problem out(String name, Service service, RotationCount count) {
     Set<String> nodes = new TreeSet<>(service.failed);
     nodes.addAll(service.reasons.keySet());
@@ -358,7 +374,9 @@ public final class ClusterProblems {
     return "no instance of " + Names.of(services) + " is in service";
   }
 
-  /** Returns whether half of the nodes have failed, so that this one may be the cause. */
+  /**
+   * Returns whether at least half of the nodes have failed, so that the local node may be the cause.
+   */
   private boolean isMajority() {
     return failed.size() > alive;
   }
@@ -382,7 +400,7 @@ public final class ClusterProblems {
       return "check the network between this node and " + Names.of(seen) + ": others reach it";
     }
     if (nodes.size() > 1) {
-      // Serf no longer looks for nodes that were removed: two halves would never join again.
+      // Do not suggest force-leave: Serf does not reconnect to removed nodes, so a partition would never heal.
       return "check the network between them and this node; where it works, start the Serf agent"
           + " again";
     }
@@ -394,7 +412,9 @@ public final class ClusterProblems {
             : "");
   }
 
-  /** Adds the instances that the files still show; the others return, or end, within seconds. */
+  /**
+   * Adds a problem for the instances that are retained because their nodes are unreachable. Other retained instances return or expire within seconds.
+   */
   private void addGuard() {
     long retained =
         snapshot.view().retained().stream().filter(one -> one.cause().isOutOfSight()).count();

@@ -25,19 +25,20 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What the serf-handlers of all nodes answered to one question. Immutable.
- *
- * @param answers by the name of the node
- * @param asked the nodes that should have answered; this one only for a command
- * @param failed the members that had failed for this node then
- * @param ports whether Serf runs where this node does not see it, by the name of the node
+ * The responses of all nodes to one status query. Immutable.
+ * @param answers the responses by node name
+ * @param asked the nodes that were expected to respond; includes the local node only if a command sent the query
+ * @param failed the members that the local node saw as failed at that time
+ * @param ports the result of probing the Serf port of nodes that the local node cannot see, by node name
  */
 public record ClusterStatus(
     Map<String, NodeStatus> answers,
     Set<String> asked,
     Set<String> failed,
     Map<String, Port> ports) {
-  /** Before the first question. */
+  /**
+   * The empty status, used before the first query.
+   */
   public static final ClusterStatus NONE =
       new ClusterStatus(Map.of(), Set.of(), Set.of(), Map.of());
 
@@ -48,7 +49,9 @@ public record ClusterStatus(
     ports = Map.copyOf(ports);
   }
 
-  /** Returns the same result without the silence of a node, because that silence is outdated. */
+  /**
+   * Returns a copy in which a node does not count as silent, for use when its silence is outdated.
+   */
   ClusterStatus heard(String node) {
     if (!asked.contains(node) || answers.containsKey(node)) {
       return this;
@@ -58,7 +61,9 @@ public record ClusterStatus(
     return new ClusterStatus(answers, others, failed, ports);
   }
 
-  /** Returns the nodes that did not answer, or not like the others: they may do so in a moment. */
+  /**
+   * Returns the nodes that did not respond or that disagree with the others. Either may be transient.
+   */
   Set<String> incomplete() {
     Set<String> nodes = silent();
     different().values().forEach(nodes::addAll);
@@ -66,7 +71,9 @@ public record ClusterStatus(
     return nodes;
   }
 
-  /** Returns the members that have failed for one node alone, by this node. */
+  /**
+   * Returns the members that only one node sees as failed, grouped by that node.
+   */
   private Map<String, Set<String>> losses() {
     Map<String, Set<String>> found = new TreeMap<>();
     answers.forEach(
@@ -85,7 +92,9 @@ public record ClusterStatus(
     return losses;
   }
 
-  /** Returns the nodes that accept the signed configuration of another fleet than most. */
+  /**
+   * Returns the nodes whose {@code config.fleet} differs from that of the majority, so that they accept different signed configuration.
+   */
   private Set<String> strangers() {
     Map<String, Set<String>> fleets = new TreeMap<>();
     answers.forEach(
@@ -101,7 +110,9 @@ public record ClusterStatus(
     return others;
   }
 
-  /** Returns the nodes whose keys are not like those of the others, by product. */
+  /**
+   * Returns the nodes whose configuration differs from that of the others, by product.
+   */
   private Map<String, Set<String>> different() {
     Map<String, Map<String, Keys>> products = new TreeMap<>();
     answers.forEach(
@@ -125,8 +136,7 @@ public record ClusterStatus(
   }
 
   /**
-   * Returns the nodes that lack what others have had for some seconds. If nothing is new, equally
-   * new keys must be equal, too: then the minority is wrong.
+   * Returns the nodes that lack versions which other nodes have had for several seconds. If no node has recent changes, the digests must match too, and the nodes in the minority are returned.
    */
   private static Set<String> different(Map<String, Keys> nodes) {
     long settled = 0;
@@ -155,7 +165,9 @@ public record ClusterStatus(
     return different;
   }
 
-  /** Returns the versions of configuration that are on their way. */
+  /**
+   * Returns the rolling updates in progress.
+   */
   public List<RolloutProgress> rollouts() {
     return RolloutProgress.latest(
         answers.values().stream().flatMap(status -> status.rollouts().stream()).toList());
@@ -170,21 +182,24 @@ public record ClusterStatus(
     return first;
   }
 
-  /** Returns the nodes that use services. */
+  /**
+   * Returns the nodes that consume services.
+   */
   Set<String> users() {
     Set<String> users = new TreeSet<>(answers.keySet());
     users.removeIf(node -> !requireNonNull(answers.get(node)).isUser());
     return users;
   }
 
-  /** Returns the nodes, with what this question has shown of them. */
+  /**
+   * Returns the known nodes updated with the results of this query.
+   */
   public KnownNodes update(KnownNodes known) {
     return known.answering(answers.keySet()).with(ports);
   }
 
   /**
-   * Returns whether the members that had failed for this node had failed for all others, too.
-   *
+   * Returns, for each member that this node saw as failed, whether all other nodes agreed.
    * @param self the name of this node
    */
   public Map<String, Boolean> isFailedForOthers(String self) {
@@ -202,9 +217,8 @@ public record ClusterStatus(
   }
 
   /**
-   * Returns what is wrong on other nodes and between them.
-   *
-   * @param snapshot what this node sees now; a node that has failed since does not count
+   * Returns the problems on other nodes and between nodes.
+   * @param snapshot this node's current snapshot; nodes that have failed since the query are ignored
    */
   public List<Problem> problems(Snapshot snapshot) {
     List<Problem> problems = new ArrayList<>();
@@ -267,7 +281,9 @@ public record ClusterStatus(
     return problems;
   }
 
-  /** Returns whether a node itself tells what is wrong with its configuration of a product. */
+  /**
+   * Returns whether a node itself reports a problem with its configuration of a product.
+   */
   private boolean tellsWhy(String node, String product) {
     NodeStatus status = answers.get(node);
     return status != null
@@ -276,9 +292,11 @@ public record ClusterStatus(
             .anyMatch(one -> one.about().equals(product) || one.about().startsWith(product + "/"));
   }
 
-  /** Adds failed nodes that only others list: a Serf agent that restarts does not learn of them. */
+  /**
+   * Adds the failed nodes that only other nodes list. A restarted Serf agent does not learn about them.
+   */
   private void addForgotten(Snapshot snapshot, List<Problem> problems) {
-    Map<String, Set<String>> forgotten = new TreeMap<>(); // By who lists them.
+    Map<String, Set<String>> forgotten = new TreeMap<>(); // Grouped by the node that lists them.
     Set<String> seen = new TreeSet<>();
     new TreeMap<>(answers)
         .forEach(
@@ -301,14 +319,16 @@ public record ClusterStatus(
   }
 
   /**
-   * Returns the name for a command; names of several nodes, or with odd characters, are not for it.
+   * Returns the node name to use in a suggested command, or the placeholder {@code NAME} if there are several nodes or the name has unsafe characters.
    */
   static String name(Set<String> names) {
     String first = names.iterator().next();
     return names.size() == 1 && NameRules.isLegal(first) ? first : "NAME";
   }
 
-  /** Adds the nodes that do not answer: their serf-handler has ended, or the network is cut. */
+  /**
+   * Adds the nodes that do not respond, because serf-handler has stopped there or the network is partitioned.
+   */
   private void addSilent(Snapshot snapshot, List<Problem> problems) {
     Set<String> silent = silent();
     silent.removeIf(name -> !isAlive(name, snapshot));
@@ -316,7 +336,7 @@ public record ClusterStatus(
       return;
     }
     silent.removeAll(AbsentNodes.justRenamed(snapshot.catalog(), silent));
-    // In a reboot, serf-handler ends before Serf, and starts after it.
+    // During a reboot, serf-handler stops before Serf and starts after it.
     Set<String> rebooting = AbsentNodes.drained(snapshot.catalog(), silent);
     rebooting.remove(snapshot.self());
     silent.removeAll(rebooting);
@@ -327,7 +347,7 @@ public record ClusterStatus(
     Set<String> others = new TreeSet<>(asked);
     others.remove(snapshot.self());
     if (!unreachable.isEmpty() && unreachable.size() == others.size()) {
-      // A node whose own interface is down does not notice that: its pings are not even sent.
+      // Serf does not notice when its own interface is down, because its pings are not even sent.
       problems.add(
           Problem.critical(ProblemCode.NODE_ISOLATED, ClusterProblems.ALONE)
               .because("Serf takes others for alive, but nothing reaches " + Names.of(unreachable))
@@ -346,7 +366,9 @@ public record ClusterStatus(
     }
   }
 
-  /** Returns the nodes that should have answered, and did not. */
+  /**
+   * Returns the nodes that were expected to respond but did not.
+   */
   Set<String> silent() {
     Set<String> silent = new TreeSet<>(asked);
     silent.removeAll(answers.keySet());
@@ -354,8 +376,7 @@ public record ClusterStatus(
   }
 
   /**
-   * Returns the problem of nodes where serf-handler has run and does not answer. Only they know
-   * why, and a restart does not mend a wrong key.
+   * Returns the problem for nodes on which serf-handler used to run but does not respond. The remedy covers several causes, because only those nodes know which applies, and a restart does not fix a wrong RPC key.
    */
   public static Problem silent(Collection<String> nodes) {
     return Problem.critical(ProblemCode.DAEMON_UNAVAILABLE, "serf-handler does not answer")

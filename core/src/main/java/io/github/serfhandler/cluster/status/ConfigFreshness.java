@@ -21,12 +21,16 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** How new the configuration of this node is, for {@link NodeStatus}. Thread-safe. */
+/**
+ * Summarizes how up to date this node's configuration is, for {@link NodeStatus}. Thread-safe.
+ */
 public final class ConfigFreshness implements Replica.Listener {
   /** How long a new version may need to reach all nodes. */
   private static final long SPREAD_NANOS = Duration.ofSeconds(8).toNanos();
 
-  /** How long what was read is used again, as many may ask at once. */
+  /**
+   * How long the status is cached, since many nodes may query it at once.
+   */
   private static final long REUSE_NANOS = Duration.ofSeconds(2).toNanos();
 
   private static final int MAX_CHANGES = 10_000;
@@ -37,18 +41,24 @@ public final class ConfigFreshness implements Replica.Listener {
   private final LongSupplier nanoTime;
   private final long started;
 
-  /** The last changes, the newest last. */
+  /**
+   * The recent changes, oldest first.
+   */
   @GuardedBy("this")
   private final Deque<Change> changes = new ArrayDeque<>();
 
   @GuardedBy("this")
   private Optional<ConfigStatus> read = Optional.empty();
 
-  /** When {@link #read} was read; null if it is old. */
+  /**
+   * When {@link #read} was cached; null if the cache is invalid.
+   */
   @GuardedBy("this")
   private @Nullable Long readAt;
 
-  /** Creates it for a copy of the configuration, whose listener it must become. */
+  /**
+   * Creates a summary of the given replica. The caller must register it as a listener of the replica.
+   */
   public ConfigFreshness(Replica replica, LongSupplier nanoTime) {
     this.replica = replica;
     this.nanoTime = nanoTime;
@@ -74,10 +84,8 @@ public final class ConfigFreshness implements Replica.Listener {
   }
 
   /**
-   * Returns the keys by product; nothing while they cannot be read, and in the seconds after the
-   * start, when this node gets what it lacks.
-   *
-   * @param products those that this node subscribes to
+   * Returns a summary of the keys for each product. The result is empty while the keys cannot be read, and in the first seconds after startup, while this node catches up.
+   * @param products the products that this node subscribes to
    */
   synchronized Map<String, Keys> read(Set<String> products) {
     if (nanoTime.getAsLong() - started < SPREAD_NANOS) {
@@ -93,12 +101,16 @@ public final class ConfigFreshness implements Replica.Listener {
     return keys;
   }
 
-  /** Returns the versions that are on their way to the nodes. */
+  /**
+   * Returns the rolling updates in progress.
+   */
   List<RolloutProgress> rollouts() {
     return replica.progress();
   }
 
-  /** Returns the identity of the fleet whose signed configuration this node accepts; or nothing. */
+  /**
+   * Returns the {@code config.fleet} identity whose signed configuration this node accepts; empty if there is none.
+   */
   synchronized String fleet(Set<String> products) {
     return status(products).flatMap(ConfigStatus::fleet).orElse("");
   }
@@ -113,7 +125,7 @@ public final class ConfigFreshness implements Replica.Listener {
     try {
       read = replica.status("", replica.withKept(products));
     } catch (RejectedException | StoreException e) {
-      read = Optional.empty(); // This node has a problem that says it.
+      read = Optional.empty(); // This node reports the error as a separate problem.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       read = Optional.empty();

@@ -25,9 +25,8 @@ final class ForgottenDrains {
   private ForgottenDrains() {}
 
   /**
-   * Returns a note for the services of each such drain.
-   *
-   * @param now in milliseconds since 1970
+   * Returns one note for each drain that is more than a day old, naming its services.
+   * @param now the current time in epoch milliseconds
    */
   static List<Problem> of(Catalog catalog, DownReasons reasons, long now) {
     List<Problem> notes = new ArrayList<>();

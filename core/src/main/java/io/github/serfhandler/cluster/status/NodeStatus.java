@@ -28,19 +28,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * How a node is: the answer of its serf-handler to the Serf query {@link #QUERY}, short enough for
- * Serf. Immutable.
- *
- * @param version the version of its serf-handler
- * @param problems its own problems, the worst first, as many as have room; reasons are cut if not
- *     all have
- * @param others the number of its other problems
- * @param failed the members that have failed for it
- * @param keys its configuration by product; without the products that have no room
- * @param fleet the identity of the fleet whose signed configuration it accepts; empty for any
- * @param rollouts the versions that are on their way, as far as it has heard of them
- * @param isUser whether it uses services, and so has an answer to {@link ConsumerReports#QUERY}
- * @param found when it found problems that other nodes see as well, as {@link ProblemList#found}
+ * A node's response to the Serf query {@link #QUERY}, shortened to fit Serf's size limit. Immutable.
+ * @param version the node's serf-handler version
+ * @param problems as many of the node's own problems as fit, most severe first; their texts are shortened if not all fit
+ * @param others the number of problems that did not fit
+ * @param failed the members that the node sees as failed
+ * @param keys a summary of the node's configuration by product; products that do not fit are omitted
+ * @param fleet the {@code config.fleet} identity whose signed configuration the node accepts; empty if it accepts any
+ * @param rollouts the rolling updates in progress that the node knows of
+ * @param isUser whether the node consumes services and therefore has a response to {@link ConsumerReports#QUERY}
+ * @param found when the node first saw problems that other nodes also see; see {@link ProblemList#found}
  */
 public record NodeStatus(
     String version,
@@ -52,17 +49,25 @@ public record NodeStatus(
     List<RolloutProgress> rollouts,
     boolean isUser,
     Map<String, Long> found) {
-  /** The name of the query. Its payload is the name of the node whose resident agent asks. */
+  /**
+   * The name of the query. Its payload is the name of the node whose daemon sends it.
+   */
   public static final String QUERY = "node_status";
 
-  /** Where to find what had no room. */
+  /**
+   * The remedy that points to the details which did not fit into the response.
+   */
   static final String MORE = "see there: serf-handler status";
 
-  /** A command at the end of a remedy, which people copy. */
+  /**
+   * Matches a command at the end of a remedy, which users are likely to copy.
+   */
   private static final Pattern COMMAND =
       Pattern.compile("(?:^|: )((?:serf-handler|serf|systemctl) .*)$");
 
-  /** The commands that serf-handler advises. Another member can send any text. */
+  /**
+   * The allowlist of commands that serf-handler suggests. Another member can send any text.
+   */
   private static final Pattern KNOWN_COMMAND =
       Pattern.compile(
           "(?:serf-handler (?:status|why|checks|doctor|nodes|services|members|undrain|render --dry-run"
@@ -70,10 +75,14 @@ public record NodeStatus(
               + "|systemctl (?:status|start|restart|reload|reload-or-restart|enable --now)"
               + " (?:serf-handler|serf|haproxy)|serf tags -delete down)(?: [\\w./:=@%,+-]+)*");
 
-  /** What no remedy needs, and a shell runs. */
+  /**
+   * Matches shell metacharacters, which no legitimate remedy contains.
+   */
   private static final Pattern SHELL = Pattern.compile("[|&$`<>]");
 
-  /** Serf allows 1,024 with the name of the node and some numbers. */
+  /**
+   * Maximum size of a response. Serf's limit of 1,024 bytes includes the node name and some header fields.
+   */
   private static final int MAX_BYTES = 880;
 
   /** The longest response of released nodes, which add the field {@code uses} beyond the limit. */
@@ -84,7 +93,9 @@ public record NodeStatus(
   private static final int MAX_ROLLOUTS_BYTES = 150;
   private static final int MAX_TIMES = 10;
 
-  /** The length of texts while all problems have room, and otherwise. */
+  /**
+   * Maximum length of each text if all problems fit. Otherwise {@code MAX_TEXT} applies.
+   */
   private static final int WHOLE_TEXT = 600;
 
   private static final int MAX_TEXT = 150;
@@ -93,11 +104,10 @@ public record NodeStatus(
   private static final int DIGEST_DIGITS = 8;
 
   /**
-   * The configuration of a product. Immutable.
-   *
-   * @param digest equal on all nodes with the same keys
-   * @param versions the sum of the version numbers; lower on a node that lacks something
-   * @param recent how many of them came within the last seconds, so that others may lack them
+   * A summary of one product's configuration on a node. Immutable.
+   * @param digest a hash that is equal on all nodes with the same keys
+   * @param versions the sum of the version numbers, which is lower on a node that is behind
+   * @param recent the number of changes in the last few seconds, which other nodes may not have yet
    */
   public record Keys(String digest, long versions, int recent) {
     static Keys of(ProductStatus status, int recent) {
@@ -124,7 +134,9 @@ public record NodeStatus(
     found = Map.copyOf(found);
   }
 
-  /** Creates that of a node that uses no service, and has found nothing in the cluster. */
+  /**
+   * Creates the status of a node that consumes no services and has seen no cluster problems.
+   */
   public NodeStatus(
       String version,
       List<Problem> problems,
@@ -136,7 +148,9 @@ public record NodeStatus(
     this(version, problems, others, failed, keys, fleet, rollouts, /* isUser= */ false, Map.of());
   }
 
-  /** Returns the same with what the node sees of others; of the times the first that have room. */
+  /**
+   * Returns a copy with the node's consumer flag and as many of the first-seen times as fit.
+   */
   NodeStatus seeing(boolean usesServices, Map<String, Long> times) {
     Map<String, Long> fitting = new TreeMap<>();
     int room = MAX_BYTES - payload().length - "'found':{},'uses':true,".length();
@@ -151,9 +165,8 @@ public record NodeStatus(
   }
 
   /**
-   * Returns the status of a node, as far as it has room in an answer.
-   *
-   * @param known the nodes that it remembers: its Serf agent may have forgotten failed ones
+   * Returns a node's status, shortened to fit into a response.
+   * @param known the nodes that it remembers, since its Serf agent may have forgotten failed ones
    */
   static NodeStatus of(
       String version,
@@ -175,7 +188,7 @@ public record NodeStatus(
     List<String> names = new ArrayList<>(listed.names());
     if (!names.isEmpty()) {
       names.removeAll(
-          AbsentNodes.renamed(catalog)); // The machine itself does not know its old name.
+          AbsentNodes.renamed(catalog)); // A renamed machine does not know its own former name.
     }
     FailedMembers failed = new FailedMembers(names, listed.more() || known.hasForgottenFailures());
     List<RolloutProgress> first = new ArrayList<>();
@@ -201,7 +214,9 @@ public record NodeStatus(
     return status;
   }
 
-  /** Returns the same with as many of these problems as have room. */
+  /**
+   * Returns a copy with as many of the given problems as fit.
+   */
   private NodeStatus with(List<Problem> all, int maxText) {
     NodeStatus status = this;
     for (Problem problem : all) {
@@ -217,7 +232,9 @@ public record NodeStatus(
     return status;
   }
 
-  /** Cuts the texts; a command that is cut would do something else. */
+  /**
+   * Shortens the texts of a problem. A long remedy is replaced rather than truncated, because a truncated command would do something else.
+   */
   private static Problem shorten(Problem problem, int max) {
     return new Problem(
         problem.severity(),
@@ -233,7 +250,9 @@ public record NodeStatus(
         problem.code());
   }
 
-  /** Cuts the message of an error, which has its remedy after the last semicolon. */
+  /**
+   * Shortens an error message but keeps its remedy, which follows the last semicolon.
+   */
   private static String shortenBeforeRemedy(String reason, int max) {
     int start = reason.lastIndexOf("; ");
     int length = reason.length() - start;
@@ -242,7 +261,9 @@ public record NodeStatus(
         : SafeText.shorten(reason.substring(0, start), max - length) + reason.substring(start);
   }
 
-  /** Returns the answer that {@link #parse} reads. */
+  /**
+   * Returns the response payload that {@link #parse} reads.
+   */
   public byte[] payload() {
     // A code never displaces a problem: if the response is full, the last problems have no code.
     for (int codes = problems.size(); ; codes--) {
@@ -313,7 +334,7 @@ public record NodeStatus(
         Stream.of(Kind.values())
             .filter(one -> one.word().equals(kind))
             .findFirst()
-            .orElse(Kind.AGENT), // Of a later version.
+            .orElse(Kind.AGENT), // An unknown kind comes from a later release.
         text(values.get(2)),
         text(values.get(3)),
         remedy(text(values.get(4))),
@@ -323,7 +344,9 @@ public record NodeStatus(
         values.size() > 7 ? ProblemCode.of(values.get(7).asLong()) : ProblemCode.OTHER);
   }
 
-  /** Returns a remedy of another node, without a command that this program does not know. */
+  /**
+   * Returns a remedy from another node, or a generic one if it contains an unknown command or shell metacharacters.
+   */
   private static String remedy(String text) {
     Matcher command = COMMAND.matcher(text);
     boolean isKnown = !command.find() || KNOWN_COMMAND.matcher(command.group(1)).matches();
@@ -343,10 +366,9 @@ public record NodeStatus(
   }
 
   /**
-   * Reads an answer.
-   *
-   * @throws JsonException if it is no JSON like {@link #payload}
-   * @throws RejectedException if it lacks values
+   * Parses a response.
+   * @throws JsonException if it is not JSON in the format of {@link #payload}
+   * @throws RejectedException if values are missing
    */
   public static NodeStatus parse(byte[] payload) {
     JsonValue json = JsonValue.parseMessage(payload);

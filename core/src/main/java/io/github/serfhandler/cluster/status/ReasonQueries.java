@@ -26,13 +26,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks other nodes in the background why services of theirs are out of service, for requests that
- * show them. Thread-safe.
- *
- * <p>A node is asked once while its tag {@code down} stays the same; one that has not answered or
- * has a drained instance, again after a minute, and then after growing pauses of up to an hour. All
- * nodes may have clients that ask again and again: each node waits for a random time then, so that
- * all together send some five queries a second.
+ * Queries other nodes in the background for the reasons why their services are down, on behalf of requests that display those reasons. Thread-safe.
+ * <p>A node is queried once for each value of its {@code down} tag. A node that has not responded or has a drained instance is queried again after a minute, with a backoff of up to an hour. Every node may have polling clients, so queries on their behalf are delayed by a random time that limits the whole cluster to about five queries per second.
  */
 public final class ReasonQueries implements AutoCloseable {
   private static final long NANOS_PER_NODE = Duration.ofMillis(200).toNanos();
@@ -40,20 +35,30 @@ public final class ReasonQueries implements AutoCloseable {
   private static final long FIRST_PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
   private static final long MAX_PAUSE_NANOS = Duration.ofHours(1).toNanos();
 
-  /** A node with services that are down. It is forgotten when its tag {@code down} changes. */
+  /**
+   * The query state for a node with services that are down. It is discarded when the node's {@code down} tag changes.
+   */
   private static final class Asked {
     final String down;
 
-    /** Whether it must be asked. */
+    /**
+     * Whether a query of the node is pending.
+     */
     boolean isWaiting;
 
-    /** When it was asked last; null before the first time. */
+    /**
+     * When the node was last queried; null if never.
+     */
     @Nullable Long askedAt;
 
-    /** The time from then until it is asked again if it may answer something else. */
+    /**
+     * The delay from the last query until the next one, if the response may change.
+     */
     long pause;
 
-    /** Its last answer; null before the first. */
+    /**
+     * The node's last response; null before the first.
+     */
     @Nullable Map<String, Reason> reasons;
 
     Asked(String down) {
@@ -61,8 +66,7 @@ public final class ReasonQueries implements AutoCloseable {
     }
 
     /**
-     * Returns whether it is worth a question: the first one, or a later one if it has given no
-     * reason, or an instance is to return and may fail.
+     * Returns whether the node should be queried: it has never been queried, or the delay has passed and it either gave no reason or has a planned outage that may turn into a failure.
      */
     boolean isDue(long now) {
       boolean mayChange =
@@ -72,7 +76,9 @@ public final class ReasonQueries implements AutoCloseable {
       return askedAt == null || (mayChange && now - askedAt >= pause);
     }
 
-    /** Takes the result of a question; null for no answer. */
+    /**
+     * Records the result of a query; {@code answer} is null if there was no response.
+     */
     void answered(@Nullable Map<String, Reason> answer, long now) {
       isWaiting = false;
       pause = askedAt == null ? FIRST_PAUSE_NANOS : Math.min(2 * pause, MAX_PAUSE_NANOS);
@@ -98,9 +104,8 @@ public final class ReasonQueries implements AutoCloseable {
   private long due;
 
   /**
-   * Creates it without a thread.
-   *
-   * @param agent returns a new connection to the Serf agent
+   * Creates an idle instance. The thread starts with the first request.
+   * @param agent supplies a new connection to the Serf agent
    */
   public ReasonQueries(Supplier<SerfClient> agent, System.Logger log) {
     this(agent, log, System::nanoTime);
@@ -112,17 +117,23 @@ public final class ReasonQueries implements AutoCloseable {
     this.nanoTime = nanoTime;
   }
 
-  /** Adds what runs when there are new reasons. It must not wait. */
+  /**
+   * Adds a listener that runs when new reasons arrive. It must not block.
+   */
   public void onChange(Runnable listener) {
     listeners.add(listener);
   }
 
-  /** Forgets all listeners, because the API ends. */
+  /**
+   * Removes all listeners when the API shuts down.
+   */
   public void forgetListeners() {
     listeners.clear();
   }
 
-  /** Returns the reasons for the state of the nodes in a catalog, as far as they are known. */
+  /**
+   * Returns the known reasons for the services that are down in the given catalog.
+   */
   public synchronized DownReasons reasons(Catalog latest) {
     catalog = latest;
     asked.entrySet().removeIf(node -> !node.getValue().down.equals(down(latest, node.getKey())));
@@ -141,9 +152,8 @@ public final class ReasonQueries implements AutoCloseable {
   }
 
   /**
-   * Asks nodes soon, unless they have answered since their last change. Does not wait.
-   *
-   * @param isUrgent whether a person waits for it, and not a program
+   * Schedules a query of the given nodes, unless they have responded since their last change. Does not block.
+   * @param isUrgent whether a person rather than a program is waiting for the result
    */
   public synchronized void request(Collection<String> nodes, boolean isUrgent) {
     boolean isFirst = waiting().isEmpty();
@@ -166,7 +176,9 @@ public final class ReasonQueries implements AutoCloseable {
     return waiting;
   }
 
-  /** Returns how long a program's query waits at most in a cluster, in nanoseconds. */
+  /**
+   * Returns the maximum delay, in nanoseconds, of a query on behalf of a program in a cluster of the given size.
+   */
   public static long maxDelay(int nodes) {
     return nodes * NANOS_PER_NODE;
   }
@@ -177,15 +189,16 @@ public final class ReasonQueries implements AutoCloseable {
   }
 
   /**
-   * Asks nodes now. Those that do not answer are missing in the result.
-   *
-   * @throws SerfException if the agent does not answer
+   * Queries nodes immediately. Nodes that do not respond are missing from the result.
+   * @throws SerfException if the Serf agent does not respond
    */
   public static DownReasons ask(SerfClient client, Collection<String> nodes) {
     return ask(client, nodes, Set.of());
   }
 
-  /** The same, which does not wait for {@link SerfOnlyNodes}. */
+  /**
+   * Queries nodes immediately, without waiting for the {@link SerfOnlyNodes} in {@code serfOnly}.
+   */
   public static DownReasons ask(SerfClient client, Collection<String> nodes, Set<String> serfOnly) {
     return DownReasons.parse(
         new ClusterQuery(client, nodes)
@@ -215,10 +228,12 @@ public final class ReasonQueries implements AutoCloseable {
       nodes.forEach((name, node) -> node.answered(answers.byNode().get(name), now));
     }
     listeners.forEach(Runnable::run);
-    return 0; // Others may be waiting by now.
+    return 0; // More nodes may have been queued in the meantime.
   }
 
-  /** Ends the thread. */
+  /**
+   * Stops the thread.
+   */
   @Override
   public void close() {
     worker.close();

@@ -10,14 +10,14 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * How many instances of a service are in use, as all commands count and say it: {@code 2 of 3 in
- * use}. Immutable.
- *
- * @param used those in service, and those that stay in use because all are out of service
- * @param all those on nodes that {@link #counted count}
+ * The number of a service's instances that are in rotation, as all commands count and print it: {@code 2 of 3 in use}. Immutable.
+ * @param used the instances in rotation, including those that are down but stay in rotation through fail-open
+ * @param all the instances on nodes that are {@link #counted}
  */
 public record RotationCount(int used, int all) {
-  /** Returns the numbers of all services, by {@code PRODUCT/SERVICE}. */
+  /**
+   * Returns the counts for all services, by {@code PRODUCT/SERVICE}.
+   */
   public static SortedMap<String, RotationCount> of(Catalog catalog) {
     SortedMap<String, RotationCount> services = new TreeMap<>();
     for (Node node : catalog.nodes().stream().filter(counted(catalog)).toList()) {
@@ -33,7 +33,9 @@ public record RotationCount(int used, int all) {
     return services;
   }
 
-  /** Returns whose instances count: not those of nodes that have left, or have another name now. */
+  /**
+   * Returns a filter for the nodes whose instances are counted. Nodes that have left or were renamed are excluded.
+   */
   public static Predicate<Node> counted(Catalog catalog) {
     Set<String> renamed = AbsentNodes.renamed(catalog);
     return node ->
@@ -41,7 +43,9 @@ public record RotationCount(int used, int all) {
             || (node.status() == MemberStatus.FAILED && !renamed.contains(node.name()));
   }
 
-  /** Returns whether an instance that is out of service is used nevertheless, as all others are. */
+  /**
+   * Returns whether an instance that is down stays in rotation because its service fails open.
+   */
   public static boolean staysInUse(ServiceRegistration service, Catalog catalog) {
     return !service.starting()
         && !service.isInMaintenance()

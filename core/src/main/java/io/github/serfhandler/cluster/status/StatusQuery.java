@@ -26,37 +26,39 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Asks all nodes how they are, and tries to reach those that this node does not see. Used once, by
- * one thread.
- *
- * <p>Configuration needs a second to reach all nodes. So those are asked once more whose answer is
- * not like that of the others.
+ * Queries all nodes for their status, and probes the Serf port of nodes that this node cannot see. Each object is used once, by one thread.
+ * <p>Configuration needs about a second to reach all nodes, so nodes whose response differs from the others are queried a second time.
  */
 public final class StatusQuery {
-  /** How long a connection to a node in the same network takes at most. */
+  /**
+   * The connect timeout for a node in the same network.
+   */
   private static final Duration CONNECTING = Duration.ofSeconds(1);
 
   private final ClusterQuery nodes;
   private final Snapshot snapshot;
   private final KnownNodes known;
 
-  /** Who should answer, because serf-handler has answered there before. */
+  /**
+   * The nodes that are expected to respond, because serf-handler has responded there before.
+   */
   private final Set<String> asked;
 
   private final Map<String, NodeStatus> answers = new HashMap<>();
 
-  /** Creates a query that is not sent yet. */
+  /**
+   * Creates a query without sending it.
+   */
   StatusQuery(SerfClient client, Snapshot snapshot, KnownNodes known) {
     this(client, snapshot, known, Set.of());
   }
 
   /**
-   * The same for a command.
-   *
-   * @param serfOnly see {@link SerfOnlyNodes}
+   * Creates a query for a command, without sending it.
+   * @param serfOnly the nodes not to wait for; see {@link SerfOnlyNodes}
    */
   public StatusQuery(SerfClient client, Snapshot snapshot, KnownNodes known, Set<String> serfOnly) {
-    // As many as are remembered: the answers of very many nodes would fill the memory.
+    // Accept responses only from the known nodes, whose number is limited, to bound memory use.
     Set<String> members = new HashSet<>(known.nodes().keySet());
     members.add(snapshot.self());
     this.nodes = new ClusterQuery(client, members).notWaitingFor(serfOnly);
@@ -77,26 +79,22 @@ public final class StatusQuery {
   }
 
   /**
-   * Asks for a command. Ends as soon as all have answered who should; if nobody has ever answered,
-   * it waits for all, also for this node: a resident agent may use another configuration directory.
-   *
+   * Runs the query for a command. Returns as soon as all expected nodes have responded. If no node has ever responded, it waits for all nodes, including this one, because a daemon may be using another configuration directory.
    * @param isHere whether serf-handler runs on this node
-   * @param now in milliseconds since 1970
-   * @throws SerfException if the agent does not answer
+   * @param now the current time in epoch milliseconds
+   * @throws SerfException if the Serf agent does not respond
    */
   public ClusterStatus ask(boolean isHere, long now) {
     Set<String> expected = asked.isEmpty() ? names(MemberStatus.ALIVE) : new TreeSet<>(asked);
     if (isHere) {
       expected.add(snapshot.self());
-      asked.add(snapshot.self()); // It may hang.
+      asked.add(snapshot.self()); // The local daemon may be hanging.
     }
     return ask(Queries.STATUS.request("").end(QueryEnd.ANSWERS), expected, now);
   }
 
   /**
-   * Asks for the resident agent. It tells the others that serf-handler runs here, and always waits
-   * until the end: Serf logs an error for each query that ends earlier. So there is time for a
-   * restart before the silent nodes are asked again.
+   * Runs the query for the daemon, which also tells the other nodes that serf-handler runs here. It always waits for the full timeout, because Serf logs an error for each query that ends early. This also gives silent nodes time to restart before they are queried again.
    */
   ClusterStatus askAsAgent(long now) {
     return ask(
@@ -104,10 +102,9 @@ public final class StatusQuery {
   }
 
   /**
-   * Asks the nodes that have answered, and use services, what they see of them.
-   *
-   * @param proof as in {@link DependencyQuery}
-   * @throws SerfException if the agent does not answer
+   * Collects consumer reports from the nodes that have responded and consume services.
+   * @param proof the maximum age of connection results; see {@link DependencyQuery}
+   * @throws SerfException if the Serf agent does not respond
    */
   public ConsumerReports uses(QueryEnd end, Optional<Duration> proof) {
     ClusterStatus status = status(Map.of());
@@ -123,7 +120,7 @@ public final class StatusQuery {
     uses.disputed()
         .ifPresent(
             query -> {
-              // What they find is in their next answers.
+              // The results appear in the nodes' next responses.
               ClusterQuery.Answers unused =
                   nodes.only(
                       Queries.REACHABILITY.request(query).timeout(CONNECTING).end(end),
@@ -135,7 +132,8 @@ public final class StatusQuery {
   private ClusterStatus ask(QueryRequest.Builder question, Set<String> expected, long now) {
     Map<String, InetSocketAddress> toTry = known.toTry(now);
     try (Connections<String> ports = new Connections<>(toTry)) {
-      if (!expected.isEmpty() || names(MemberStatus.ALIVE).size() > 1) { // Else it is alone.
+      // Skip the query if this node is alone.
+      if (!expected.isEmpty() || names(MemberStatus.ALIVE).size() > 1) {
         add(nodes.all(question, expected));
       }
       Map<String, Port> found =
@@ -143,7 +141,8 @@ public final class StatusQuery {
       ClusterStatus first = status(found);
       Set<String> again = first.incomplete();
       if (question.build().end() == QueryEnd.ANSWERS) {
-        again.removeAll(first.silent()); // A person waits, and they had their time.
+        // A person is waiting, and the silent nodes have already had the full timeout.
+        again.removeAll(first.silent());
       }
       Map<String, InetSocketAddress> places = known.places(first.silent());
       try (Connections<String> silent = new Connections<>(places)) {
@@ -154,7 +153,9 @@ public final class StatusQuery {
     }
   }
 
-  /** Returns whether Serf runs on nodes, as connections to their ports have shown. */
+  /**
+   * Converts the results of connection attempts into the state of each node's Serf port.
+   */
   private static Map<String, Port> ports(Set<String> nodes, Map<String, String> failures) {
     Map<String, Port> ports = new HashMap<>();
     nodes.forEach(node -> ports.put(node, failures.containsKey(node) ? Port.CLOSED : Port.OPEN));

@@ -1,4 +1,6 @@
-/** The status of each node, and the problems of the cluster that follow from these statuses. */
+/**
+ * Collects the status of each node and derives the cluster's problems from it.
+ */
 @NullMarked
 package io.github.serfhandler.cluster.status;
 

@@ -11,18 +11,10 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * The algorithm that brings all nodes of a cluster to the same newest configuration. Not
- * thread-safe.
- *
- * <p>A state machine: its input is what this node stores and what it receives, its output are calls
- * of {@link GossipNetwork}. It has no clock; each call passes the time in nanoseconds, which must
- * not go back. The caller runs {@link #run} at {@link #nextDeadline}, which may change with every
- * other call.
- *
- * <p>The order of the members of a content is compared apart; {@link ProductSync} says for whom.
- *
- * <p>No received message makes it throw, use more memory than the keys of this node justify, or
- * send more than {@link AntiEntropySettings#RATE}.
+ * The anti-entropy algorithm, which makes all nodes of a cluster converge on the newest configuration. Not thread-safe.
+ * <p>This is a state machine. Its inputs are what this node stores and receives, and its outputs are calls to {@link GossipNetwork}. It has no clock: each call passes a monotonic time in nanoseconds. The caller invokes {@link #run} at {@link #nextDeadline}, which any other call may change.
+ * <p>The order of a content's JSON fields is compared separately; {@link ProductSync} explains why.
+ * <p>No received message can make the algorithm throw, use more memory than this node's keys justify, or send more than {@link AntiEntropySettings#RATE} messages per second.
  */
 public final class AntiEntropy {
   private final GossipSender sender;
@@ -30,9 +22,8 @@ public final class AntiEntropy {
   private int first;
 
   /**
-   * Creates the algorithm for a fleet of one node without products.
-   *
-   * @param random source of random numbers; must differ between nodes
+   * Creates the algorithm for a cluster of one node with no products.
+   * @param random the source of random numbers; must differ between nodes
    */
   public AntiEntropy(AntiEntropySettings settings, GossipNetwork network, RandomGenerator random) {
     this.sender = new GossipSender(settings, network, random);
@@ -56,7 +47,9 @@ public final class AntiEntropy {
     first = 0;
   }
 
-  /** Sets the number of alive members, including this one. In larger fleets nodes wait longer. */
+  /**
+   * Sets the number of alive members, including this node. Nodes wait longer in larger clusters.
+   */
   public void fleet(int nodes) {
     sender.fleet(nodes);
   }
@@ -73,9 +66,8 @@ public final class AntiEntropy {
   }
 
   /**
-   * Records the order of the members of a key on this node, after each {@link #stored}.
-   *
-   * @param order as {@link io.github.serfhandler.config.Update#order} returns it
+   * Records the order of a key's JSON fields on this node. Must be called after each {@link #stored}.
+   * @param order the field order, as {@link io.github.serfhandler.config.Update#order} returns it
    */
   public void ordered(String product, String key, Version revision, String order, long now) {
     ProductSync productSync = products.get(product);
@@ -84,7 +76,9 @@ public final class AntiEntropy {
     }
   }
 
-  /** Removes a key of which this node has no revision any more, not even a deletion. */
+  /**
+   * Removes a key of which this node has no revision left, not even a tombstone.
+   */
   public void removed(String product, String key, long now) {
     ProductSync productSync = products.get(product);
     if (productSync != null) {
@@ -121,12 +115,14 @@ public final class AntiEntropy {
       try {
         received(Digest.parse(payload), now);
       } catch (RejectedException e) {
-        return; // Any member can send these.
+        return; // Any member can send invalid digests.
       }
     }
   }
 
-  /** As above for a payload that is already parsed, for simulations of many nodes. */
+  /**
+   * Handles a digest that is already parsed, for simulations of many nodes.
+   */
   void digestReceived(byte[] payload, Digest digest, long now) {
     if (!sender.isOwnDigest(payload, now)) {
       received(digest, now);
@@ -164,7 +160,7 @@ public final class AntiEntropy {
         due.add(productSync);
       }
     }
-    // In turns, because the first product may use the whole send budget.
+    // Round-robin, because the first product may use up the whole send budget.
     for (int i = 0; i < due.size(); i++) {
       due.get((first + i) % due.size()).run(now);
     }

@@ -19,31 +19,20 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A summary of the keys of a product on one node, the payload of {@code config_digest}. Immutable.
- *
+ * A summary of a product's keys on one node, sent as the payload of {@code config_digest}. Immutable.
  * <pre>{@code
  * {"f": 1, "p": "product1", "n": "node7", "i": [["", "6FJmZ3Y1mhs", 2000]]}
  * {"f": 1, "p": "product1", "i": [["3f", [["P0aXB1-3IOg", 12, "x3Iu0n9A"], ["P-LLgYfTzQY", 9]]]]}
  * }</pre>
- *
- * <p>{@code f} is 1, {@code p} the product and {@code n} the sender if it serves pulls. {@code "d":
- * true} means that the sender has too many keys to list old deletions, and {@code "s": true} that
- * it has just started: it may accept now what it rejected before. Each item of {@code i} begins
- * with a prefix of key hashes in hexadecimal. The sum and number of the keys follow, or a list:
- * hash of the key, version, and the beginning of the content's SHA-256 (missing for a deletion).
- * Hashes are in base64url. Unknown members are ignored.
- *
- * <p>With {@code f} 2, a digest has only the keys whose members are not in the order of their
- * names, and the hash of the order in place of the content. Its sum is {@code o} in the other
- * digests: {@code "o": ["6FJmZ3Y1mhs", 12]}. Earlier versions of this program ignore both.
- *
+ * <p>{@code f} is the format, 1; {@code p} is the product; and {@code n} is the sender, if it serves pulls. {@code "d": true} means that the sender has too many keys to list old tombstones. {@code "s": true} means that it has just started and may accept what it rejected before. Each item of {@code i} begins with a hexadecimal prefix of key hashes. The prefix is followed either by the sum and number of the keys, or by a list whose entries have the key's hash, its version, and the start of the content's SHA-256 (omitted for a deletion). Hashes are in base64url. Unknown JSON fields are ignored.
+ * <p>A digest in format 2 compares field orders. It covers only the keys whose JSON fields are not sorted by name, and has the hash of the order in place of the content hash. Its sum appears as {@code o} in format 1 digests: {@code "o": ["6FJmZ3Y1mhs", 12]}. Earlier releases ignore both.
  * @param product the product
- * @param ofOrders whether this is about the order of the members
- * @param orders the sum of the digest of the orders; empty if it is not sent
- * @param node the sender if it serves pulls, else {@code ""}
- * @param archives whether the sender leaves out old deletions
- * @param hasStarted whether the sender has just started, perhaps with other rules
- * @param items the summaries; each prefix at most once
+ * @param ofOrders whether this digest compares field orders
+ * @param orders the sum of the field-order digest; empty if it is not sent
+ * @param node the sender if it serves pulls, otherwise {@code ""}
+ * @param archives whether the sender omits old tombstones
+ * @param hasStarted whether the sender has just started, possibly with different validation rules
+ * @param items the summaries, at most one per prefix
  */
 record Digest(
     String product,
@@ -70,7 +59,9 @@ record Digest(
     items = List.copyOf(items);
   }
 
-  /** Creates a digest of the contents alone. */
+  /**
+   * Creates a digest that covers only contents, not field orders.
+   */
   Digest(String product, String node, boolean archives, List<Item> items) {
     this(product, false, Optional.empty(), node, archives, false, items);
   }

@@ -38,10 +38,8 @@ final class GossipSender {
   }
 
   /**
-   * Returns when to try to send; {@code now} if it is allowed now.
-   *
-   * @param talking whether this node continues an exchange; others wait for a further delay, so
-   *     that they do not all send as soon as the budget allows it
+   * Returns when to try to send; {@code now} if sending is allowed now.
+   * @param talking whether this node is continuing an exchange. Other nodes wait for an additional delay, so that they do not all send as soon as the budget allows
    */
   long nextAttempt(long now, boolean talking) {
     if (budget.ownAt() > now) {
@@ -68,7 +66,9 @@ final class GossipSender {
     network.repair(product, key);
   }
 
-  /** Returns whether this node sent a received digest; the budget counts those of others. */
+  /**
+   * Returns whether a received digest was sent by this node. Digests of other nodes are charged to the budget.
+   */
   boolean isOwnDigest(byte[] payload, long now) {
     sent.removeIf(one -> now - one.at > KEEP_SENT);
     for (SentDigest one : sent) {

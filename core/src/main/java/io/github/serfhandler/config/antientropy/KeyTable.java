@@ -7,9 +7,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a product on this node in the unsigned order of their hashes, with the sum of any
- * prefix. Not thread-safe. Of two names with the same hash (found after some 2^32 attempts) all
- * nodes use the smaller one.
+ * The keys of a product on this node, in the unsigned order of their hashes, with the sum for any prefix. Not thread-safe. If two names have the same hash (finding such a pair takes about 2^32 attempts), all nodes use the smaller name.
  */
 final class KeyTable {
   /**
@@ -33,7 +31,9 @@ final class KeyTable {
 
     long hash;
 
-    /** Time of the last update on the network that is at least as new as this revision. */
+    /**
+     * When an update at least as new as this revision was last seen on the network.
+     */
     long updatedAt;
 
     /** Whether this node will broadcast the key. */
@@ -42,7 +42,9 @@ final class KeyTable {
     /** Whether this node has broadcast the key and not received the message yet. */
     boolean repairSent;
 
-    /** Whether this node has found this revision in a store, and nobody has missed it yet. */
+    /**
+     * Whether this node found the revision in a source and no digest has yet shown that another node lacks it.
+     */
     boolean isNews;
 
     /** Number of times that any node has broadcast this revision, as far as known. */

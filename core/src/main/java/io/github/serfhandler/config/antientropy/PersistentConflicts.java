@@ -5,13 +5,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Recognises differences that messages cannot resolve: another node rejects a version because of a
- * rule or signature, or the version is too large for gossip. Without this class they would keep all
- * timers at their shortest interval. Not thread-safe.
- *
- * <p>A conflict is identified by the sum of the other node, until the local data changes ({@link
- * #reset}). After {@link #MAX_MESSAGES} it is persistent and answered once per longest interval, so
- * that it ends after its cause is fixed.
+ * Detects differences that messages cannot resolve, because another node rejects a version (by a rule or its signature) or the version is too large for gossip. Such differences would otherwise keep all timers at their shortest interval. Not thread-safe.
+ * <p>A conflict is identified by the other node's sum until the local data changes ({@link #reset}). After {@link #MAX_MESSAGES} messages it counts as persistent and gets one response per maximum interval, so that it still resolves once its cause is fixed.
  */
 final class PersistentConflicts {
   /** Number of messages after which a conflict is persistent. */
@@ -20,13 +15,21 @@ final class PersistentConflicts {
   /** Maximum number of conflicts; the oldest is dropped. */
   private static final int MAX_CONFLICTS = 32;
 
-  /** How to answer a message. */
+  /**
+   * How to respond to a message.
+   */
   enum Answer {
-    /** The conflict may still be resolved. */
+    /**
+     * The conflict may still be resolved; respond normally.
+     */
     NORMAL,
-    /** It is persistent; no answer now. */
+    /**
+     * The conflict is persistent; do not respond now.
+     */
     NONE,
-    /** It is persistent; answer once. */
+    /**
+     * The conflict is persistent; respond once.
+     */
     ONCE
   }
 
@@ -38,12 +41,16 @@ final class PersistentConflicts {
   private final long interval;
   private final Map<KeySum, Conflict> conflicts = new LinkedHashMap<>(2);
 
-  /** Sets the interval between answers to persistent conflicts, in nanoseconds. */
+  /**
+   * Creates a detector that responds to a persistent conflict once per {@code interval} nanoseconds.
+   */
   PersistentConflicts(long interval) {
     this.interval = interval;
   }
 
-  /** Counts a message with a different sum. */
+  /**
+   * Counts a message whose sum differs from the local one, and returns how to respond.
+   */
   Answer received(KeySum theirs, long now) {
     Conflict conflict = conflicts.computeIfAbsent(theirs, sum -> new Conflict());
     if (conflicts.size() > MAX_CONFLICTS) {

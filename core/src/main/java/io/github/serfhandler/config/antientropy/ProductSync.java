@@ -18,33 +18,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Synchronises one product with the other nodes. Not thread-safe.
- *
- * <p>At the times of a {@link TrickleTimer} the node sends a digest: the sum of all keys or, if
- * there are few, a list of them. A node with different data answers after a random delay, unless
- * another node does so first:
- *
- * <ul>
- *   <li>a different sum with the sums of its 16 parts or, for few keys, with a list;
- *   <li>a list with missing or old keys with the updates themselves (repairs);
- *   <li>a list with newer keys with its own list, so that others see what is missing here.
- * </ul>
- *
- * <p>A deletion that is missing in the list of a node with too many keys is archived here, too,
- * instead of sent: so all nodes are equal again.
- *
- * <p>Only prefixes are queued; the message is built when it is sent. A queued prefix is removed
- * when another node sends the same. A node that has just sent something answers without the long
- * delay of the others, so that one node of each side continues the exchange.
- *
- * <p>The order of the members travels with the text, and has a second table for fleets with nodes
- * of 67d2ff01 or 5235e92d, which pass every content on sorted and would differ for ever if the
- * order were in the first. Without it, a node that got a version from such a node, or was one,
- * would keep other files than the rest; nodes of 4ed53701 send and expect it, too.
- *
- * <p>The nodes compare the orders in the same way as the contents, if those are equal. The second
- * table has only the keys with another order than that of the names, and the hash of the order in
- * place of the content. It sends no digests by itself: its sum is in those of the contents.
+ * Runs anti-entropy for one product. Not thread-safe.
+ * <p>Whenever its {@link TrickleTimer} fires, the node sends a digest: the sum of all keys or, if there are few, a list of them. A node with different data responds after a random delay, unless another node does so first. It responds: <ul> <li>to a different sum, with the sums of its 16 parts or, for few keys, with a list; <li>to a list with missing or outdated keys, with the updates themselves (repairs); <li>to a list with newer keys, with its own list, so that other nodes see what it lacks. </ul>
+ * <p>If a tombstone is missing from the list of a node that has too many keys, this node archives it too instead of sending it, so that all nodes agree again.
+ * <p>Only prefixes are queued, and the message is built when it is sent. A queued prefix is dropped when another node sends the same data. A node that has just sent a message responds without the long delay of the others, so that one node on each side continues the exchange.
+ * <p>The order of JSON fields travels with the content, but is tracked in a second table for clusters with older releases. Those releases forward every content sorted, and their digests would differ forever if the order were part of the first table. Without the second table, a node that received a version from such a release, or was upgraded from one, would keep different files than the rest. Some earlier releases also send and expect this table.
+ * <p>If the contents are equal, nodes compare the field orders in the same way. The second table has only the keys whose fields are not sorted by name, with the hash of the order in place of the content hash. It sends no periodic digests of its own; its sum is included in the content digests.
  */
 final class ProductSync {
   private static final int MAX_ANSWERS = 256;
@@ -53,23 +32,31 @@ final class ProductSync {
   /** Number of message delays after which a message has certainly arrived. */
   private static final int ARRIVAL_DELAYS = 4;
 
-  /** So many digests after the start say so, unless another node has the same before. */
+  /**
+   * The number of digests after startup that carry the "just started" flag, unless an equal digest arrives first.
+   */
   private static final int FIRST_DIGESTS = 3;
 
   /** The pause between repairs of a key doubles this often at most. */
   private static final int MAX_DOUBLINGS = 16;
 
-  /** Maximum length of an entry of a list; the second is for the rest of the item. */
+  /**
+   * Maximum length of one list entry. {@code LIST_LENGTH} covers the rest of the item.
+   */
   private static final int LINE_LENGTH = 46;
 
   private static final int LIST_LENGTH = HashPrefix.MAX_DIGITS + 8;
 
-  /** Stands for any order: who has sent an update has sent its order, too. */
+  /**
+   * An order hash that supersedes every other, because an update that was sent includes its field order.
+   */
   private static final String ANY_ORDER = "f".repeat(64);
 
   private final String product;
 
-  /** Compares the orders; null if this does so. */
+  /**
+   * The second table, which compares field orders; null if this object is that table.
+   */
   private final @Nullable ProductSync orders;
 
   private final GossipSender sender;
@@ -81,16 +68,19 @@ final class ProductSync {
   /** Keys to broadcast, because another node does not have them. */
   private final List<LocalKey> repairs = new ArrayList<>(0);
 
-  /** Keys to broadcast at once, in this order: this node alone has their new versions. */
+  /**
+   * Keys to broadcast immediately and in order, because only this node has their new versions.
+   */
   private final Set<LocalKey> news = new LinkedHashSet<>(0);
 
   /**
-   * Whether this node was the first to broadcast the last change that it found in a store. Then it
-   * does not wait for the next ones. Several nodes may follow the same store, and the others do.
+   * Whether this node was the first to broadcast the last change that it found in a source. If so, it broadcasts further changes without delay, while other nodes that sync from the same source wait.
    */
   private boolean isFirst;
 
-  /** Prefixes to answer, and whether the answer may be a list. */
+  /**
+   * The prefixes to respond with, and whether each response may be a list.
+   */
   private final Map<HashPrefix, Boolean> answers = new LinkedHashMap<>(2);
 
   /** Number of keys that fit in a list. */
@@ -100,7 +90,9 @@ final class ProductSync {
   private long repairsAt = NEVER;
   private long talkingUntil = Long.MIN_VALUE;
 
-  /** Whether the digest of the timer has to be sent. */
+  /**
+   * Whether the periodic digest must be sent.
+   */
   private boolean digestDue;
 
   /** How many of the next digests say that this node has just started. */
@@ -148,7 +140,9 @@ final class ProductSync {
     compareSoon(now);
   }
 
-  /** Records the order of the members of a key; empty if it is that of the names. */
+  /**
+   * Records the order of a key's JSON fields; {@code order} is empty if they are sorted by name.
+   */
   void ordered(String name, long number, String order, long now) {
     ProductSync table = Objects.requireNonNull(orders);
     if (order.isEmpty()) {
@@ -158,7 +152,9 @@ final class ProductSync {
     }
   }
 
-  /** Returns what the table of the orders has as the revision of a key. */
+  /**
+   * Returns the pseudo-revision that represents a field order in the second table.
+   */
   private static Version orderOf(long number, String order) {
     return new Version(number, false, order + "0".repeat(ANY_ORDER.length() - order.length()));
   }
@@ -217,7 +213,8 @@ final class ProductSync {
       return ownOrder;
     }
     boolean own = key.repairSent;
-    if (key.isNews) { // Of several that were first at the same time, about one stays so.
+    // If several nodes were first at the same time, about one of them keeps that role.
+    if (key.isNews) {
       isFirst = own || (isFirst && sender.random.nextBoolean());
     }
     news.remove(key);
@@ -230,7 +227,9 @@ final class ProductSync {
     return own || ownOrder;
   }
 
-  /** Returns whether a repair was pending. */
+  /**
+   * Cancels a key's pending repair, and returns whether there was one.
+   */
   private boolean cancelRepair(LocalKey key) {
     boolean pending = key.repairPending;
     if (pending) {
@@ -263,7 +262,9 @@ final class ProductSync {
     }
   }
 
-  /** Returns whether this node has the same. */
+  /**
+   * Compares a digest with the local keys and schedules responses. Returns whether they are equal.
+   */
   private boolean received(Digest digest, long now) {
     List<Item> different = new ArrayList<>();
     KeySum all = null;
@@ -334,7 +335,9 @@ final class ProductSync {
     }
   }
 
-  /** Answers a different list of a digest. Both lists are ordered by the hash of the key. */
+  /**
+   * Responds to a digest's list that differs from the local one. Both lists are sorted by key hash.
+   */
   private void compare(Item item, List<KeyDigest> theirs, Digest digest, long now) {
     List<LocalKey> mine = keys.within(item.prefix());
     List<LocalKey> missing = new ArrayList<>();
@@ -370,8 +373,7 @@ final class ProductSync {
   }
 
   /**
-   * Queues a key that another node does not have, unless it was just sent. The pause grows, because
-   * the other node may reject the revision or be unable to store it. A start may have changed that.
+   * Queues a repair of a key that another node lacks, unless the key was just sent. The delay backs off, because the other node may reject the revision or be unable to store it. A restart of that node resets the backoff.
    */
   private void queueRepair(LocalKey key, boolean hasStarted, long now) {
     key.isNews = false; // From now on, messages with it may be repairs.
@@ -389,7 +391,9 @@ final class ProductSync {
     }
   }
 
-  /** Answers a newer key with a list, which shows others what is missing here. */
+  /**
+   * Responds to a newer key with a list, which shows other nodes what this node lacks.
+   */
   private void request(Item item, long key, long now) {
     HashPrefix prefix = item.prefix();
     while (!isList(prefix) && prefix.digits() < HashPrefix.MAX_DIGITS) {
@@ -465,7 +469,9 @@ final class ProductSync {
     }
   }
 
-  /** Broadcasts a random one of the pending keys, so that two nodes do not send the same. */
+  /**
+   * Broadcasts a randomly chosen pending key, so that two nodes are unlikely to send the same one.
+   */
   private void sendRepair(long now) {
     LocalKey key = takeRepair(sender.random.nextInt(repairs.size()));
     try {
@@ -496,7 +502,7 @@ final class ProductSync {
     int room = limit - Digest.emptyLength(product, node, archives);
     List<Item> items = new ArrayList<>();
     if (digestDue) {
-      // First, so that requests of others cannot prevent the own digest.
+      // The periodic digest goes first, so that requests from other nodes cannot starve it.
       digestDue = false;
       answers.remove(HashPrefix.ALL);
       Item item = item(HashPrefix.ALL, true);

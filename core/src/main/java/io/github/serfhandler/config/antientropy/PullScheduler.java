@@ -4,13 +4,8 @@ import io.github.serfhandler.config.antientropy.KeyTable.KeySum;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when to fetch a product from another node instead of searching differences by gossip. Not
- * thread-safe.
- *
- * <p>A gossip message repairs a key on all nodes, a pull repairs one node, so few keys use gossip
- * and many a pull. A node with fewer keys than the sender pulls soon. Otherwise it waits, so that
- * the sender can pull from nodes with this state. After a pull without effect gossip is used for a
- * while.
+ * Decides when to pull a product from another node instead of finding the differences by gossip. Not thread-safe.
+ * <p>A gossip message repairs one key on all nodes, and a pull repairs all keys on one node. Gossip is therefore used if few keys differ, and a pull if many do. A node with fewer keys than the digest's sender pulls soon. Any other node waits, so that the sender can pull from a node that has this state. After a pull that had no effect, gossip is used for a while.
  */
 final class PullScheduler {
   /** Number of different prefixes in a message that indicates many keys. */
@@ -19,10 +14,14 @@ final class PullScheduler {
   private static final long NEVER = Long.MAX_VALUE;
   private static final long SECOND = 1_000_000_000L;
 
-  /** Time for a pull before anything else is tried. */
+  /**
+   * How long a pull may run before anything else is tried.
+   */
   private static final long PULL_TIME = 10 * SECOND;
 
-  /** Time without another pull after one without effect. */
+  /**
+   * How long only gossip is used after a pull that had no effect.
+   */
   private static final long GOSSIP_TIME = 120 * SECOND;
 
   private final String product;
@@ -45,13 +44,12 @@ final class PullScheduler {
   }
 
   /**
-   * Returns whether a pull resolves a difference; schedules one if necessary.
-   *
+   * Returns whether a difference is left to a pull, and schedules one if necessary.
    * @param other the node with different data
-   * @param all its sum of all keys; null if not sent
+   * @param all that node's sum of all keys; null if it was not sent
    * @param mine the local sum of all keys
-   * @param more number of keys that the other node has more, as far as known; negative for fewer
-   * @param different number of different prefixes
+   * @param more how many more keys the other node has, as far as known; negative if it has fewer
+   * @param different the number of prefixes that differ
    */
   boolean resolves(
       String other, @Nullable KeySum all, KeySum mine, long more, int different, long now) {
@@ -71,7 +69,7 @@ final class PullScheduler {
     node = other;
     theirs = all;
     behind = more > 0;
-    // Nodes with fewer keys all need a pull: spread them. Of the others, one is enough.
+    // All nodes with fewer keys need a pull, so spread them out. Among the other nodes, one pull is enough.
     at =
         behind
             ? now + delays.alone(2 * delays.window())

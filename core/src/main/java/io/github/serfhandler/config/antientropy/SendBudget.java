@@ -3,34 +3,27 @@ package io.github.serfhandler.config.antientropy;
 import io.github.serfhandler.util.RateLimiter;
 
 /**
- * Limits the rate of messages. Not thread-safe. There are three limits:
- *
- * <ul>
- *   <li>The node's own messages are at least 1/rate apart.
- *   <li>A small token bucket, filled with the rate, counts own messages and those of all other
- *       nodes, so that the whole fleet stays within the capacity of gossip. After a long wait a
- *       node may send one message nevertheless; otherwise one permanent sender would block all
- *       others.
- *   <li>Changes that only this node knows are not held up by the messages of others. After a pause,
- *       {@link #NEWS_AT_ONCE} may be sent at once, then the rate.
- * </ul>
+ * Limits the rate of anti-entropy messages. Not thread-safe. There are three limits: <ul> <li>The node's own messages are at least 1/rate apart. <li>A small token bucket, refilled at the rate, is charged for the messages of all nodes, so that the whole cluster stays within the capacity of gossip. After a long wait, a node may send one message anyway; otherwise one constant sender would block all others. <li>Changes that only this node has are not delayed by the messages of others. After an idle period, a burst of {@link #NEWS_AT_ONCE} is allowed, and then the rate applies. </ul>
  */
 final class SendBudget {
   private static final long SECOND = 1_000_000_000L;
 
   /**
-   * Capacity of the bucket in seconds. Small, because the messages of others count only after their
-   * delay.
+   * The capacity of the bucket, in seconds at the rate. It is small because the messages of other nodes are only charged when they arrive.
    */
   private static final double BURST = 0.25;
 
   /** Maximum deficit in seconds: the effect of a flood ends after this time. */
   private static final double DEBT = 2;
 
-  /** Minimum wait, plus two delays, before a message may be sent despite an empty bucket. */
+  /**
+   * Minimum wait before a message may be sent despite an empty bucket. Two response windows are added to it.
+   */
   private static final long MIN_WAIT = 4 * SECOND;
 
-  /** Gossip carries so many in its next rounds. */
+  /**
+   * The burst size for local changes, which gossip can carry in its next few rounds.
+   */
   private static final int NEWS_AT_ONCE = 16;
 
   private final long gap;
@@ -52,33 +45,39 @@ final class SendBudget {
     shared.add(1, now);
   }
 
-  /** Counts an own message. */
+  /**
+   * Counts a message of this node.
+   */
   void sent(long now) {
     shared.add(1, now);
     ownAt = now + gap;
     waitingSince = Long.MAX_VALUE;
   }
 
-  /** Counts a change, besides {@link #sent}. */
+  /**
+   * Counts the broadcast of a local change, in addition to {@link #sent}.
+   */
   void sentNews(long now) {
     news.add(1, now);
   }
 
-  /** Returns when the next change may be sent. */
+  /**
+   * Returns when the next local change may be sent.
+   */
   long newsAt() {
     return news.readyAt();
   }
 
-  /** Returns when the limit for own messages allows the next one. */
+  /**
+   * Returns when the limit on this node's own messages allows the next one.
+   */
   long ownAt() {
     return ownAt;
   }
 
   /**
-   * Returns when the bucket allows a message; {@code now} if it does.
-   *
-   * @param delays those of the fleet; in larger ones each node waits longer, so that all nodes that
-   *     send despite an empty bucket use half of the rate together
+   * Returns when the bucket allows a message; {@code now} if it already does.
+   * @param delays the cluster's response delays. In a larger cluster each node waits longer, so that all nodes that send despite an empty bucket together use half of the rate
    */
   long sharedAt(long now, ResponseDelays delays) {
     if (shared.waitAt(now) == 0) {

@@ -20,7 +20,9 @@ final class TrickleTimer {
     begin(delays, now);
   }
 
-  /** Records an equal digest of another node, which replaces the own one in this interval. */
+  /**
+   * Records an equal digest from another node, which suppresses this node's digest in this interval.
+   */
   void consistent() {
     redundant = true;
   }

@@ -25,13 +25,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * The messages of the first format on the peer port. Nodes that know only these can be in the fleet
- * until the last one is updated. {@link io.github.serfhandler.config.sync.PeerServer} answers them,
- * and {@link PeerClient} asks them, in their own form. Stateless.
- *
- * <p>A request is JSON. A reply is the length of a JSON object in four bytes, the object, and the
- * requested contents one after the other:
- *
+ * The legacy message format of the peer port. Nodes that support only this format can remain in the cluster until the last one is upgraded. {@link io.github.serfhandler.config.sync.PeerServer} responds to them, and {@link PeerClient} sends requests to them, in this format. Stateless.
+ * <p>A request is JSON. A response consists of the length of a JSON object in four bytes, the object, and the concatenated requested contents:
  * <pre>{@code
  * {"v":1,"product":"shop","op":"held","after":"db"}        the keys after db, in order
  *     {"keys":[{"key":"web","version":7,"sha256":"…","size":120,"signature":"…"},
@@ -41,17 +36,20 @@ import java.util.SortedMap;
  * {"v":1,"product":"shop","op":"contents","wanted":[{"key":"web","version":7,"sha256":"…"}]}
  *     {"sizes":[120]}                                      -1 for a version that it does not have
  * }</pre>
- *
- * <p>Instead of these, the object can be {@code {"fault":"product"}}.
+ * <p>On an error, the object is {@code {"fault":"product"}} or similar.
  */
 public final class LegacyPeerFormat {
   private static final int MAX_HEAD_BYTES = 64 * 1024;
   private static final int MAX_CONTENT_BYTES = 256 * 1024;
 
-  /** More than a key needs without its name, hash and signature. */
+  /**
+   * An upper bound for the size of a key's entry, excluding its name, hash and signature.
+   */
   private static final int KEY_BYTES = 96;
 
-  /** The problem of a node that is asked for a product that it does not have. */
+  /**
+   * The error for a request about a product that the node does not have.
+   */
   public static final String NO_PRODUCT = "it does not have this product";
 
   private LegacyPeerFormat() {}
@@ -72,7 +70,9 @@ public final class LegacyPeerFormat {
                 MessageCipher.mac(key, "reply\u0001".getBytes(UTF_8)))));
   }
 
-  /** Requests the keys after a key, as {@link PeerClient#keys}. */
+  /**
+   * Requests the keys that follow the given key, like {@link PeerClient#keys}.
+   */
   public static List<RemoteKey> keys(Connection peer, String product, String after)
       throws IOException, InterruptedException {
     List<RemoteKey> keys = new ArrayList<>();
@@ -92,7 +92,9 @@ public final class LegacyPeerFormat {
     return keys;
   }
 
-  /** Requests versions, as {@link PeerClient#updates}. */
+  /**
+   * Requests the given versions, like {@link PeerClient#updates}.
+   */
   public static List<Update> updates(Connection peer, String product, List<RemoteKey> keys)
       throws IOException, InterruptedException {
     List<Update> updates = new ArrayList<>();
@@ -122,7 +124,9 @@ public final class LegacyPeerFormat {
     return updates;
   }
 
-  /** Requests a content that can be long. */
+  /**
+   * Requests one content, in chunks if it is long.
+   */
   private static byte[] content(Connection peer, String product, RemoteKey key)
       throws IOException, InterruptedException {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
@@ -173,7 +177,9 @@ public final class LegacyPeerFormat {
     return new Reply(head, bytes);
   }
 
-  /** A reply; its contents are what is left to be read. */
+  /**
+   * A response. {@code contents} is positioned at the bytes that have not been read yet.
+   */
   private record Reply(JsonObject head, ByteBuffer contents) {}
 
   private static ByteBuffer read(ByteBuffer from, long length) throws IOException {
@@ -186,9 +192,8 @@ public final class LegacyPeerFormat {
   }
 
   /**
-   * Writes the reply to a request.
-   *
-   * @param keys what this node has of the product
+   * Writes the response to a request.
+   * @param keys this node's keys of the product
    */
   public static void reply(
       JsonValue request,
@@ -227,7 +232,9 @@ public final class LegacyPeerFormat {
     out.writeBytes(contents.toByteArray());
   }
 
-  /** Returns the reply that reports a problem. */
+  /**
+   * Returns the response that reports an error.
+   */
   public static byte[] error(String problem) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     write(JsonObject.builder().put("fault", problem.equals(NO_PRODUCT) ? "product" : "shelf"), out);

@@ -10,29 +10,26 @@ import io.github.serfhandler.json.JsonValue;
 import java.util.Optional;
 
 /**
- * The query {@code config_status} in the first format. Nodes that know only this can be in the
- * fleet until the last one is updated. Each node answers in the form in which it is asked.
- * Stateless.
- *
- * <p>The question is JSON: {@code {}} for all products, {@code {"p":"shop"}} or {@code
- * {"p":"shop","k":"db"}}. The answer has only four values for a product, and for a key:
- *
+ * The legacy format of the query {@code config_status}. Nodes that support only this format can remain in the cluster until the last one is upgraded. Each node responds in the format of the query. Stateless.
+ * <p>The query is JSON: {@code {}} for all products, {@code {"p":"shop"}} or {@code {"p":"shop","k":"db"}}. The response has only four values per product, and this form for a key:
  * <pre>{@code
  * {"v":12,"deleted":false,"hash":"…","drift":"edited","refused":13}
  * }</pre>
- *
- * <p>{@code v} is -1 if the node does not have the key, and {@code hash} is the beginning of the
- * SHA-256.
+ * <p>{@code v} is -1 if the node does not have the key, and {@code hash} is a prefix of the SHA-256.
  */
 public final class LegacyStatusFormat {
   private static final int HASH_DIGITS = 16;
 
-  /** Stands for the end of a hash until {@link #complete} finds it. */
+  /**
+   * The placeholder for the rest of a hash until {@link #complete} fills it in.
+   */
   private static final String UNKNOWN = "0".repeat(48);
 
   private LegacyStatusFormat() {}
 
-  /** Returns the question about a subject, see {@link ConfigStatus}. */
+  /**
+   * Returns the legacy query for a subject; see {@link ConfigStatus}.
+   */
   public static String question(String subject) {
     JsonObject.Builder question = JsonObject.builder();
     int slash = subject.indexOf('/');
@@ -45,7 +42,9 @@ public final class LegacyStatusFormat {
     return question.build().compact();
   }
 
-  /** Returns whether an answer says that the node knows only questions of the first format. */
+  /**
+   * Returns whether a response shows that the node supports only legacy queries.
+   */
   public static boolean isRequested(String answer) {
     return answer.startsWith("error: not a question for a status");
   }
@@ -54,7 +53,9 @@ public final class LegacyStatusFormat {
     return question.startsWith("{");
   }
 
-  /** Returns the subject of a question. */
+  /**
+   * Returns the subject of a legacy query.
+   */
   public static String subject(String question) {
     try {
       JsonValue json = JsonValue.parse(question);
@@ -98,7 +99,9 @@ public final class LegacyStatusFormat {
         "");
   }
 
-  /** Returns the version of an answer, with the whole hash if a known version has this content. */
+  /**
+   * Returns the version from a response, with the full hash of {@code known} if the hash prefix matches.
+   */
   public static Version complete(Version version, Version known) {
     String hash = version.sha256();
     return hash.endsWith(UNKNOWN) && known.sha256().startsWith(hash.substring(0, HASH_DIGITS))

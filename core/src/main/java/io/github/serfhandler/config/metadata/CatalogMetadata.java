@@ -8,9 +8,7 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * Adds to the services of a catalog what nodes have published of them, so that everything that
- * shows services knows the tags, metadata and weights that their applications have registered. Used
- * by one thread, except {@link #use}.
+ * Enriches a catalog with the service metadata that nodes have published, so that every view of the services has the tags, metadata and weights that applications registered. Confined to one thread, except {@link #use}.
  */
 public final class CatalogMetadata implements UnaryOperator<Catalog> {
   private volatile PublishedMetadata latest;
@@ -23,19 +21,25 @@ public final class CatalogMetadata implements UnaryOperator<Catalog> {
   private final NodeChanges described = new NodeChanges(node -> published.addTo(node));
   private final ServiceWeights weights = new ServiceWeights();
 
-  /** Creates one that knows what all nodes have published. */
+  /**
+   * Creates an enricher with the given published metadata.
+   */
   public CatalogMetadata(PublishedMetadata published) {
     latest = published;
   }
 
-  /** Uses what all nodes have published now. Any thread may call this. */
+  /**
+   * Replaces the published metadata. Any thread may call this.
+   */
   public void use(PublishedMetadata next) {
     latest = next;
   }
 
-  /** Returns the complete catalog; the same object again while nothing has changed. */
+  /**
+   * Returns the enriched catalog. The same object is returned as long as nothing has changed.
+   */
   @Override
-  @SuppressWarnings("ReferenceEquality") // What is unchanged is the same object.
+  @SuppressWarnings("ReferenceEquality") // Unchanged values are the same object.
   public Catalog apply(Catalog catalog) {
     PublishedMetadata next = latest;
     if (next != published) {
@@ -56,7 +60,7 @@ public final class CatalogMetadata implements UnaryOperator<Catalog> {
   }
 
   /**
-   * Returns an instance that the tags of its node do not describe now, with what is known of it.
+   * Adds the published metadata to an instance that its node's tags do not currently describe.
    */
   public Instance apply(Instance instance) {
     return latest.addTo(instance);

@@ -23,11 +23,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the published tags and metadata of all services in memory, once for a process, and tells
- * who uses them: the catalog, and the publisher of this node's own ones. Thread-safe.
- *
- * <p>It has a thread from the first listener on. That looks for changes every five seconds, and at
- * once after a change that another part of the process has found.
+ * Caches the published tags and metadata of all services, once per process, and notifies their users: the catalog and the publisher of this node's own metadata. Thread-safe.
+ * <p>The thread starts with the first listener. It checks for changes every five seconds, and immediately when another component of the process has found a change.
  */
 public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
   private static final long REFRESH_NANOS = Duration.ofSeconds(5).toNanos();
@@ -40,15 +37,14 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
   /** Null until the files were read. */
   private volatile @Nullable PublishedMetadata latest;
 
-  // Used by the worker.
+  // Confined to the worker thread.
   private final Map<Key, SharedMetadata> shared = new HashMap<>();
   private final Map<Key, NodeMetadata> own = new HashMap<>();
   private final Set<Key> unread = new HashSet<>();
 
   /**
-   * Creates one without a thread.
-   *
-   * @param index the keys of this node; closed with this
+   * Creates a watcher without starting its thread.
+   * @param index this node's keys; closed with the watcher
    */
   public MetadataWatcher(ConfigIndex index, System.Logger log) {
     this.index = index;
@@ -56,7 +52,9 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
     index.follow(worker::signal);
   }
 
-  /** Returns what a directory has now, for who cannot wait for the first look of a follower. */
+  /**
+   * Reads the current metadata directly from a store, for callers that cannot wait for a watcher's first refresh.
+   */
   public static PublishedMetadata read(ConfigStore store) throws InterruptedException {
     Map<Key, SharedMetadata> shared = new HashMap<>();
     Map<Key, NodeMetadata> own = new HashMap<>();
@@ -80,8 +78,7 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
   }
 
   /**
-   * Adds who gets everything that is known, now and after each change, on the thread of this
-   * follower. It must not wait.
+   * Adds a listener that receives all known metadata, now and after each change. Changes are delivered on the watcher's thread. The listener must not block.
    */
   public synchronized void addListener(Consumer<PublishedMetadata> listener) {
     listeners.add(listener);
@@ -92,7 +89,6 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
     worker.start("service-metadata", this::refresh, log);
   }
 
-  /** Removes a listener. */
   public void removeListener(Consumer<PublishedMetadata> listener) {
     listeners.remove(listener);
   }
@@ -115,7 +111,8 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
       for (Key key : List.copyOf(unread)) {
         isChanged |= read(key);
       }
-    } catch (StoreException e) { // What is known stays; without anything, services have no tags.
+    // Keep the known metadata. If none has been read yet, services have no tags.
+    } catch (StoreException e) {
       log.log(
           isChanged ? Level.WARNING : Level.DEBUG,
           "cannot read the tags of services; retrying: " + e.getMessage());
@@ -131,7 +128,9 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
     listeners.forEach(listener -> listener.accept(next));
   }
 
-  /** Reads a key that has changed; returns whether its metadata have. */
+  /**
+   * Reads a changed key, and returns whether its metadata has changed.
+   */
   private boolean read(Key key) throws InterruptedException {
     KeyState state = index.keys(key.product()).get(key.name());
     Version version = state == null ? null : state.version().orElse(null);
@@ -143,7 +142,7 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
         log.log(Level.DEBUG, "cannot read the tags of a service: " + e.getMessage());
       }
       if (content.isEmpty()) {
-        return false; // It is read again: it may have been replaced.
+        return false; // The version may have been replaced, so the key is read again later.
       }
     }
     unread.remove(key);
@@ -159,7 +158,9 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
     return !before.equals(next);
   }
 
-  /** Ends the thread. */
+  /**
+   * Stops the thread.
+   */
   @Override
   public void close() {
     worker.close();

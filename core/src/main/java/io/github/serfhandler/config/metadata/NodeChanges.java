@@ -6,8 +6,7 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * Makes the same change to all nodes of a cluster, and remembers the results: the next time, most
- * nodes are the same objects. Used by one thread.
+ * Applies a function to all nodes of a cluster and caches the results by identity, since most nodes are the same objects the next time. Confined to one thread.
  */
 final class NodeChanges {
   private final UnaryOperator<Node> change;
@@ -28,7 +27,9 @@ final class NodeChanges {
     known = next;
   }
 
-  /** Makes the change again for all nodes, because the result would be another one. */
+  /**
+   * Clears the cache, for use when the function would give different results.
+   */
   void forget() {
     known = new IdentityHashMap<>();
   }

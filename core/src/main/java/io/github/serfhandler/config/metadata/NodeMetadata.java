@@ -21,17 +21,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata of the instances of a service on one node, as far as they differ from what all have
- * in common ({@link SharedMetadata}). Immutable.
- *
- * <p>It is published as configuration of the product. Only its node writes this key, so that nodes
- * never replace each other's tags:
- *
+ * The metadata of a service's instances on one node, where it differs from what all instances have in common ({@link SharedMetadata}). Immutable.
+ * <p>It is published as a configuration key of the product. Only the node itself writes this key, so that nodes never overwrite each other's tags:
  * <pre>{@code
  * service.node.9f86d081884c7d65
  * {"node": "db1", "service": "db", "instances": {"5432": {"tags": ["primary"]}}}
  * }</pre>
- *
  * @param node the name of the node
  * @param service the name of the service
  * @param instances the metadata by {@link #place}
@@ -41,17 +36,23 @@ public record NodeMetadata(
   private static final String KEY_PREFIX = SharedMetadata.KEY_PREFIX + "node.";
   private static final int HASH_DIGITS = 16;
 
-  /** As many as a node can have services. */
+  /**
+   * Maximum number of instances, equal to the maximum number of services on a node.
+   */
   private static final int MAX_INSTANCES = 256;
 
-  /** Maximum length of all instances together, as other nodes keep it in memory. */
+  /**
+   * Maximum total length of the metadata of all instances, since other nodes keep it in memory.
+   */
   private static final int MAX_CHARACTERS = 16 * ServiceMetadata.MAX_CHARACTERS;
 
   public NodeMetadata {
     instances = Collections.unmodifiableSortedMap(new TreeMap<>(instances));
   }
 
-  /** Returns the place of an instance on its node: its port, or ADDRESS:PORT as in the tag svc. */
+  /**
+   * Returns the identifier of an instance on its node: its port, or {@code ADDRESS:PORT} as in the {@code svc} tag.
+   */
   public static String place(@Nullable InetAddress addr, int port) {
     if (addr == null) {
       return Integer.toString(port);
@@ -60,21 +61,24 @@ public record NodeMetadata(
     return (text.indexOf(':') < 0 ? text : "[" + text + "]") + ":" + port;
   }
 
-  /** Returns the key of a service on a node: short, whatever their names are. */
+  /**
+   * Returns the key for a service on a node. It is hashed, so that it is short for names of any length.
+   */
   public static Key key(String product, String node, String service) {
     byte[] hash = Sha256.of((node + "\n" + service).getBytes(UTF_8));
     return new Key(product, KEY_PREFIX + HexFormat.of().formatHex(hash, 0, HASH_DIGITS / 2));
   }
 
   /**
-   * Returns whether the name of a key is that of such metadata. They are no configuration that
-   * users have published: what is done for all keys leaves them out.
+   * Returns whether a key name denotes node metadata. Such keys are not user configuration, so operations on all keys skip them.
    */
   public static boolean isKey(String name) {
     return name.length() == KEY_PREFIX.length() + HASH_DIGITS && name.startsWith(KEY_PREFIX);
   }
 
-  /** Returns whether it has more characters than other nodes read. */
+  /**
+   * Returns whether the metadata exceeds the limits, so that other nodes would ignore it.
+   */
   public boolean isTooLong() {
     int characters = 0;
     for (InstanceMetadata instance : instances.values()) {
@@ -86,7 +90,9 @@ public record NodeMetadata(
     return characters > MAX_CHARACTERS || instances.size() > MAX_INSTANCES;
   }
 
-  /** Returns the content that {@link #of} reads. */
+  /**
+   * Returns the JSON form that {@link #of} reads.
+   */
   public JsonObject content() {
     JsonObject.Builder places = JsonObject.builder();
     instances.forEach((place, instance) -> places.put(place, instance.content()));
@@ -98,8 +104,7 @@ public record NodeMetadata(
   }
 
   /**
-   * Reads the content of a key. Any member can publish it, so it counts only if the key is that of
-   * its node and service.
+   * Parses the content of a key. Any member can publish it, so it is only accepted if the key matches the node and service in the content.
    */
   public static Optional<NodeMetadata> of(Key key, JsonObject content) {
     if (!(content.member("node").orElse(null) instanceof JsonText node)

@@ -18,21 +18,27 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The tags and metadata of all services that this node sees. Immutable.
- *
- * <p>An instance has those that its own node has published of it ({@link NodeMetadata}); without
- * any, those that all have in common ({@link SharedMetadata}).
+ * <p>An instance has the metadata that its own node published for it ({@link NodeMetadata}), or else the metadata that all instances have in common ({@link SharedMetadata}).
  */
 public final class PublishedMetadata {
-  /** Without any. */
+  /**
+   * Empty metadata.
+   */
   public static final PublishedMetadata NONE = new PublishedMetadata(Map.of(), Map.of());
 
-  /** By {@code PRODUCT/SERVICE}. */
+  /**
+   * The shared metadata by {@code PRODUCT/SERVICE}.
+   */
   private final Map<String, SharedMetadata> shared = new HashMap<>();
 
-  /** By {@code PRODUCT/SERVICE} and node. */
+  /**
+   * The per-node metadata by {@code PRODUCT/SERVICE} and node name.
+   */
   private final Map<String, Map<String, NodeMetadata>> own = new HashMap<>();
 
-  /** Creates it from the contents of keys. */
+  /**
+   * Creates the metadata from the parsed contents of its keys.
+   */
   public PublishedMetadata(Map<Key, SharedMetadata> shared, Map<Key, NodeMetadata> own) {
     shared.forEach(
         (key, content) ->
@@ -50,7 +56,9 @@ public final class PublishedMetadata {
     return product + "/" + service;
   }
 
-  /** Returns what is known about an instance. */
+  /**
+   * Returns the metadata of an instance.
+   */
   public InstanceMetadata of(String product, String service, Instance instance) {
     InstanceMetadata found = own(product, service, instance);
     return found != null
@@ -58,7 +66,9 @@ public final class PublishedMetadata {
         : shared(product, service).map(SharedMetadata::metadata).orElse(InstanceMetadata.NONE);
   }
 
-  /** Returns whether an instance has what all have in common, because its node says no more. */
+  /**
+   * Returns whether an instance uses the shared metadata because its node has published none for it.
+   */
   public boolean isShared(String product, String service, Instance instance) {
     return own(product, service, instance) == null;
   }
@@ -82,22 +92,25 @@ public final class PublishedMetadata {
     return Optional.ofNullable(shared.get(name(product, service)));
   }
 
-  /** Returns what a node has published of its instances of a service, by their place. */
+  /**
+   * Returns the metadata that a node has published for its instances of a service, by {@link NodeMetadata#place}.
+   */
   public SortedMap<String, InstanceMetadata> ofNode(String product, String service, String node) {
     NodeMetadata found = own.getOrDefault(name(product, service), Map.of()).get(node);
     return found == null ? Collections.emptySortedMap() : found.instances();
   }
 
   /**
-   * Returns a node whose services have what is known about them; the same if that is nothing. What
-   * a node with a record has published of its services is older than that.
+   * Returns the node with metadata added to its services, or the same object if there is nothing to add. If the node has a service record, the record supersedes the metadata that the node published as keys.
    */
   Node addTo(Node node) {
     return node.with(
         node.isRecorded() ? this::addWritten : service -> addTo(node.instance(service)).source());
   }
 
-  /** Returns a service with what people have written about all its instances. */
+  /**
+   * Adds the shared metadata that a user has written for all instances of a service.
+   */
   private ServiceRegistration addWritten(ServiceRegistration service) {
     Optional<SharedMetadata> written =
         shared(service.product(), service.service()).filter(one -> !one.isRegistered());
@@ -106,7 +119,9 @@ public final class PublishedMetadata {
         : service.with(written.get().metadata());
   }
 
-  /** Returns an instance with what is known about it, unless its registration has that already. */
+  /**
+   * Adds the published metadata to an instance, unless its registration already has metadata.
+   */
   Instance addTo(Instance instance) {
     ServiceRegistration source = instance.source();
     if (!source.metadata().isEmpty()) {
@@ -124,8 +139,7 @@ public final class PublishedMetadata {
   }
 
   /**
-   * Returns the keys of nodes that the cluster does not know any more, and those that registrations
-   * have made of services that no node runs.
+   * Returns the obsolete keys: those of nodes that are not in the cluster, and those that registrations created for services that no node runs.
    */
   public Set<Key> unused(Snapshot cluster) {
     Set<Key> unused = new TreeSet<>();
@@ -148,7 +162,9 @@ public final class PublishedMetadata {
     return unused;
   }
 
-  /** Passes everything that nodes have published of their own instances, with its product. */
+  /**
+   * Calls {@code action} with the product and the metadata for each per-node entry.
+   */
   public void forEach(BiConsumer<String, NodeMetadata> action) {
     own.forEach(
         (name, nodes) -> {

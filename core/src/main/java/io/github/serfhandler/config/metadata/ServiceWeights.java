@@ -9,22 +9,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Gives services the shares of the load that their applications have registered, so that files,
- * templates and HAProxy show the same as DNS and Consul's API. Used by one thread.
- *
- * <p>What an application has registered counts, else the weight in the tags of its node, also while
- * a check warns. Beside registered weights, an instance with neither counts {@code 1} as in Consul:
- * the one with {@code Passing: 10} is meant to get ten times its load.
+ * Applies the weights that applications have registered to their services, so that files, templates and HAProxy agree with DNS and Consul's API. Confined to one thread.
+ * <p>A registered weight takes precedence. Otherwise the weight in the node's tags applies, also while a check warns. If other instances have registered weights, an instance with neither has weight {@code 1}, as in Consul, so that an instance with {@code Passing: 10} gets ten times its load.
  */
 final class ServiceWeights {
   private static final Weights UNREGISTERED = new Weights(1, 1);
 
   /**
-   * What the instances of a service have together. Immutable.
-   *
-   * @param isRegistered whether an application has registered weights
+   * The aggregated weights of a service's instances. Immutable.
+   * @param isRegistered whether any application has registered weights
    * @param max the largest weight
-   * @param isNoneLeft whether none has a share now
+   * @param isNoneLeft whether all instances currently have weight 0
    */
   private record Total(boolean isRegistered, int max, boolean isNoneLeft) {
     static Total of(ServiceRegistration one) {
@@ -41,12 +36,16 @@ final class ServiceWeights {
     }
   }
 
-  /** By product and service; empty if no application has registered weights. */
+  /**
+   * The totals by product and service; empty if no application has registered weights.
+   */
   private Map<String, Map<String, Total>> totals = Map.of();
 
   private final NodeChanges weighed = new NodeChanges(this::weighed);
 
-  /** Changes the services of these nodes, which are all of a cluster. */
+  /**
+   * Replaces the nodes in the list with nodes that have the effective weights. The list must contain all nodes of the cluster.
+   */
   void apply(List<Node> nodes) {
     Map<String, Map<String, Total>> next = totals(nodes);
     if (!next.equals(totals)) {
@@ -99,19 +98,23 @@ final class ServiceWeights {
       return one;
     }
     Weights weights = of(one);
-    // If all others have no share either, one that warns still works.
+    // If all weights are 0, an instance with a warning still gets traffic, because it is healthy.
     int share = total.isNoneLeft() && weights.passing() > 0 ? 1 : weights.now(one.metadata());
     return one.with(one.metadata().with(weights)).withWeight(scaled(share, total.max()));
   }
 
-  /** Returns the weights of an instance beside others with registered ones. */
+  /**
+   * Returns the weights of an instance of a service in which some instance has registered weights.
+   */
   private static Weights of(ServiceRegistration one) {
     return one.metadata().hasWeights() || one.weight() != ServiceRegistration.DEFAULT_WEIGHT
         ? one.weights()
         : UNREGISTERED;
   }
 
-  /** Consul allows larger weights than load balancers do: then only the ratio stays. */
+  /**
+   * Scales a weight down to the load balancers' range, preserving ratios. Consul allows larger weights than they do.
+   */
   private static int scaled(int weight, int max) {
     return max <= ServiceRegistration.MAX_WEIGHT || weight == 0
         ? weight

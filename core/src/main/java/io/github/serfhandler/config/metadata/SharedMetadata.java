@@ -9,21 +9,20 @@ import io.github.serfhandler.json.JsonValue;
 import java.util.Optional;
 
 /**
- * What all instances of a service have in common, except those with {@link NodeMetadata}: the
- * content of the key {@code service.NAME}. Immutable.
- *
- * <p>Tags and metadata of services have no room in the tags of a Serf node, so they are published
- * as configuration of the product.
- *
- * @param metadata of each instance
- * @param isRegistered whether a registration has made it. Otherwise a user has written it, or an
- *     older version; then it also counts for instances that were registered without any tags
+ * The metadata that all instances of a service have in common, except those with {@link NodeMetadata}. It is the content of the key {@code service.NAME}. Immutable.
+ * <p>Service tags and metadata do not fit into the tags of a Serf node, so they are published as configuration of the product.
+ * @param metadata the metadata of each instance
+ * @param isRegistered whether a registration created the key. Otherwise a user or an older release wrote it, and it also applies to instances that were registered without any tags
  */
 public record SharedMetadata(InstanceMetadata metadata, boolean isRegistered) {
-  /** What the names of all keys with metadata begin with. */
+  /**
+   * The prefix of the names of all metadata keys.
+   */
   public static final String KEY_PREFIX = "service.";
 
-  /** Older versions ignore it. */
+  /**
+   * The JSON field for {@code isRegistered}, which older releases ignore.
+   */
   private static final String REGISTERED = "registered";
 
   /**
@@ -35,10 +34,12 @@ public record SharedMetadata(InstanceMetadata metadata, boolean isRegistered) {
     return new Key(product, KEY_PREFIX + service);
   }
 
-  /** Returns the content that {@link #of} reads. */
+  /**
+   * Returns the JSON form that {@link #of} reads.
+   */
   public JsonObject content() {
     JsonObject content = metadata.content();
-    if (metadata.labels().meta().isEmpty()) { // Older versions always write both.
+    if (metadata.labels().meta().isEmpty()) { // Older releases always write both meta and tags.
       content = content.with("meta", JsonObject.EMPTY);
     }
     if (metadata.labels().tags().isEmpty()) {
@@ -47,7 +48,9 @@ public record SharedMetadata(InstanceMetadata metadata, boolean isRegistered) {
     return isRegistered ? content.with(REGISTERED, JsonValue.of(true)) : content;
   }
 
-  /** Reads a content; any member can publish it. */
+  /**
+   * Parses the JSON form, which any member may have published.
+   */
   public static SharedMetadata of(JsonObject content) {
     return new SharedMetadata(
         InstanceMetadata.of(content).withWarning(false),

@@ -7,8 +7,7 @@ import io.github.serfhandler.config.Update;
 public interface Broadcaster {
   /**
    * Checks the size of an update.
-   *
-   * @throws TooLongException if no message has room for it
+   * @throws TooLongException if it fits into no message
    */
   void requireSendable(Update update);
 

@@ -13,11 +13,8 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * Publishes new versions of keys from this node: checks and stores a version here, and then sends
- * it to the others. Thread-safe.
- *
- * <p>It asks nobody, so a new version follows the newest one that this node knows. If another node
- * changes the key at the same moment, all nodes keep the same one of both, see {@link Version}.
+ * Publishes new versions of keys from this node: validates and stores a version locally, and then sends it to the other nodes. Thread-safe.
+ * <p>It does not query other nodes, so the new version number follows the newest one that this node knows. If another node changes the key concurrently, all nodes choose the same winner; see {@link Version}.
  */
 public final class LocalPublisher {
   private final Replica replica;
@@ -37,14 +34,13 @@ public final class LocalPublisher {
   }
 
   /**
-   * Publishes a content or a deletion. Can take as long as the rules for the key need.
-   *
-   * @param content empty to delete the key
-   * @param condition whether to do so, given the newest version; without one if there was never one
-   * @param origin how it came here, for the history
-   * @return false if the condition is not met, or another node was faster
-   * @throws RejectedException if the nodes would not accept it
-   * @throws TooLongException if no message has room for it
+   * Publishes a content or a deletion. Can take as long as the validation rules for the key.
+   * @param content the new content; empty to delete the key
+   * @param condition decides whether to publish, given the newest version, which is empty if the key has never existed
+   * @param origin how the update arrived, for the history
+   * @return false if the condition is not met or a concurrent update from another node won
+   * @throws RejectedException if the nodes would not accept the update
+   * @throws TooLongException if the update fits into no message
    * @throws io.github.serfhandler.files.StoreException if a file cannot be written
    */
   public synchronized boolean publish(

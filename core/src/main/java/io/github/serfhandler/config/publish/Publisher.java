@@ -11,15 +11,16 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Sends updates to the cluster in the smallest message that has room for them. Thread-safe. It does
- * not limit the rate.
+ * Sends updates to the cluster in the smallest kind of message that fits. Thread-safe. It does not limit the rate.
  */
 public final class Publisher {
   /** The kinds of messages for an update, the smallest first. */
   public enum Way {
     /** A user event, never coalesced. */
     EVENT,
-    /** A query without answers, which has twice the room. */
+    /**
+     * A query that expects no responses and allows twice the size of an event.
+     */
     QUERY,
     /** An {@link Announcement}; the nodes fetch the content over the peer port. */
     ANNOUNCED
@@ -44,7 +45,9 @@ public final class Publisher {
     /** Serf's defaults, 512 and 1024. */
     public static final Limits DEFAULT = new Limits(512, 1024);
 
-    /** Longer messages do not fit a packet and wait for the full exchange of states, every 30 s. */
+    /**
+     * Longer messages do not fit into a packet and must wait for the full state sync, which runs every 30 s.
+     */
     private static final int MAX_PACKET = 1350;
 
     /** Size of {@code messageUserEvent} without name and payload (Serf 0.9.4). */
@@ -53,7 +56,9 @@ public final class Publisher {
     /** Size of {@code messageQuery} without names, filters and payload (Serf 0.9.4). */
     private static final int QUERY_OVERHEAD = 124;
 
-    /** Checks that there is room for a payload, and limits both to a packet. */
+    /**
+     * Checks that the limits leave room for a payload, and caps both at the packet size.
+     */
     public Limits {
       if (event < 64 || query < 256) {
         throw new IllegalArgumentException(
@@ -80,22 +85,25 @@ public final class Publisher {
   /** The tag of a node from which others can fetch its configuration. */
   public static final String PEER_TAG = "config_peer";
 
-  /** The agent keeps a query this long; nodes that receive it later still apply the update. */
+  /**
+   * How long the Serf agent keeps a query open. Nodes that receive it later still apply the update.
+   */
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);
 
   private final SerfClient client;
   private final Limits limits;
   private final boolean fromStore;
 
-  /** Creates a publisher for updates that do not come from a followed store. */
+  /**
+   * Creates a publisher for updates that do not come from a configuration source.
+   */
   public Publisher(SerfClient client, Limits limits) {
     this(client, limits, false);
   }
 
   /**
    * Creates a publisher.
-   *
-   * @param fromStore whether the updates come from a followed store
+   * @param fromStore whether the updates come from a configuration source
    */
   public Publisher(SerfClient client, Limits limits, boolean fromStore) {
     this.client = client;
@@ -104,12 +112,10 @@ public final class Publisher {
   }
 
   /**
-   * Returns the smallest message that has room for an update. Its {@link Authorship} gives way to a
-   * content that fits gossip without it.
-   *
-   * @param node name of the agent's node
+   * Returns the smallest message that fits an update. The {@link Authorship} is shortened or dropped if the content then fits into gossip.
+   * @param node the name of the local node
    * @param servesPeers whether other nodes can fetch the update from that node
-   * @throws TooLongException if there is none
+   * @throws TooLongException if the update fits into no message
    */
   public Message messageOf(Update update, String node, boolean servesPeers) {
     String name = nameOf(update);
@@ -146,14 +152,18 @@ public final class Publisher {
             .formatted(update, query.size(), eventRoom, queryRoom));
   }
 
-  /** Sends an update and returns the message; throws as {@link #messageOf}. */
+  /**
+   * Sends an update and returns the message. Throws the same exceptions as {@link #messageOf}.
+   */
   public Message send(Update update, String node, boolean servesPeers) {
     Message message = messageOf(update, node, servesPeers);
     send(message);
     return message;
   }
 
-  /** Sends a message. To send one again does no harm. */
+  /**
+   * Sends a message. Sending the same message again is harmless.
+   */
   public void send(Message message) {
     if (message.payload().size() <= limits.roomInEvent(message.name())) {
       client.event(message.name(), message.payload());

@@ -71,9 +71,8 @@ public final class SigningKey {
   }
 
   /**
-   * Parses the text of a private key. It signs for a new fleet, see {@link #forFleet}.
-   *
-   * @throws IllegalArgumentException if it is not valid; the message contains nothing of the text
+   * Parses the text of a private key. The key signs for a random cluster identity until {@link #forFleet} is used.
+   * @throws IllegalArgumentException if the text is invalid; the message does not quote the text
    */
   public static SigningKey parse(String text) {
     String[] lines = text.strip().split("\n", -1);
@@ -88,19 +87,20 @@ public final class SigningKey {
       PrivateKey key = factory.generatePrivate(new PKCS8EncodedKeySpec(encoded));
       return new SigningKey(name, key, FleetIdentity.random());
     } catch (GeneralSecurityException | IllegalArgumentException | RejectedException e) {
-      // Without the cause: it may quote the secret.
+      // The cause is omitted because it may quote the secret.
       throw new IllegalArgumentException(RULE);
     }
   }
 
-  /** Returns this key for updates of the fleet with this {@link FleetIdentity}. */
+  /**
+   * Returns a copy that signs updates for the cluster with the given {@link FleetIdentity}.
+   */
   public SigningKey forFleet(String identity) {
     return new SigningKey(name, key, identity);
   }
 
   /**
-   * Returns this key for updates in the first format, which names no fleet. Nodes accept them as
-   * long as they have no {@code config.fleet}.
+   * Returns a copy that signs in the legacy format, which names no cluster. Nodes accept such signatures as long as {@code config.fleet} is not set.
    */
   public SigningKey withoutFleet() {
     return new SigningKey(name, key, SignatureFormat.NO_FLEET);
@@ -112,9 +112,8 @@ public final class SigningKey {
   }
 
   /**
-   * Returns the signature of a version that is lent and not published.
-   *
-   * @param turn who may take it, see {@link Trust#checkTurn}
+   * Returns the signature for a staged, unpublished version.
+   * @param turn the nodes that may stage the version; see {@link Trust#checkTurn}
    */
   public String signTurn(Key place, Version version, String turn) {
     return sign(place, version, turn);

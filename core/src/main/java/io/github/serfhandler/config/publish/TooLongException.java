@@ -7,7 +7,6 @@ package io.github.serfhandler.config.publish;
 public final class TooLongException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** Creates one. */
   public TooLongException(String message) {
     super(message);
   }

@@ -13,18 +13,16 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The process of a program that has the standard streams and the terminal of this one, and the
- * processes that follow it. One thread starts, awaits and stops; any thread passes on signals.
- *
- * <p>Signals go to the program alone: a server ends its workers itself, in order. What it leaves
- * behind when it is stopped, as a shell does, is ended afterwards, so that the next process finds
- * its ports free.
+ * A supervised child process, which inherits this process's standard streams and terminal, and its successors after restarts. One thread starts, awaits and stops the process; any thread may forward signals.
+ * <p>Signals go only to the program itself, because a server shuts down its own workers gracefully. Descendants that remain after it is stopped, as with a shell, are terminated afterwards, so that the next process finds its ports free.
  */
 public final class Child {
   /** The signals that Java handles itself. All others arrive only through the {@link Launcher}. */
   public static final List<String> SIGNALS = List.of("HUP", "INT", "USR1", "USR2", "TERM", "WINCH");
 
-  /** The signals that usually end a program, and their numbers. */
+  /**
+   * The signals that usually terminate a program, and their numbers.
+   */
   private static final Map<String, Integer> ENDING =
       Map.of("HUP", 1, "INT", 2, "QUIT", 3, "TERM", 15);
 
@@ -38,24 +36,29 @@ public final class Child {
   private final Duration killTimeout;
   private final Consumer<String> log;
 
-  /** The descendants, from before the end of their parent: afterwards nobody finds them. */
+  /**
+   * The program's descendants, collected before their parent exits because they cannot be found afterwards.
+   */
   private final Set<ProcessHandle> family = ConcurrentHashMap.newKeySet();
 
   private volatile @Nullable Process process;
 
-  /** The number of the signal that has asked for the end; 0 before. */
+  /**
+   * The number of the signal that requested shutdown; 0 if none has.
+   */
   private volatile int endSignal;
 
-  /** Whether {@link #stop} has been called for the present process. */
+  /**
+   * Whether {@link #stop} has been called for the current process.
+   */
   private volatile boolean isStopped;
 
   /** When Java last received SIGINT directly, by {@link System#nanoTime}. */
   private volatile long interruptedAt = System.nanoTime() - 2 * SAME_SIGNAL.toNanos();
 
   /**
-   * Creates it without a process.
-   *
-   * @param killTimeout the time from SIGTERM to SIGKILL when it is stopped
+   * Creates a supervisor for a command without starting it.
+   * @param killTimeout the time between SIGTERM and SIGKILL when the process is stopped
    */
   public Child(CommandLine command, Duration killTimeout, Consumer<String> log) {
     this.command = command;
@@ -64,10 +67,7 @@ public final class Child {
   }
 
   /**
-   * Runs the program once with more variables, and returns its exit status. If the launcher can
-   * replace itself with the program, this returns 0 at once, and the program starts when the JVM
-   * has exited.
-   *
+   * Runs the program once with additional environment variables, and returns its exit status. If the launcher can exec the program, this returns 0 immediately, and the program starts when the JVM has exited.
    * @param started receives the program's process ID
    */
   public int run(Map<String, String> variables, LongConsumer started)
@@ -90,7 +90,9 @@ public final class Child {
     return command;
   }
 
-  /** Starts a process, unless a signal has asked for the end. */
+  /**
+   * Starts a process, unless a signal has requested shutdown.
+   */
   synchronized void start(ProcessBuilder builder) {
     try {
       process = isEnding() ? process : builder.start();
@@ -107,12 +109,16 @@ public final class Child {
     return now != null && now.isAlive();
   }
 
-  /** Returns whether a signal has asked for the end, so that nothing is started any more. */
+  /**
+   * Returns whether a signal has requested shutdown, after which no process is started.
+   */
   boolean isEnding() {
     return endSignal != 0;
   }
 
-  /** Waits for this time, or until a running program ends. */
+  /**
+   * Waits for the given time or until the program exits. If no program is running, waits at most 100 ms.
+   */
   void await(Duration time) throws InterruptedException {
     Process now = process;
     if (now != null && now.isAlive()) {
@@ -122,13 +128,17 @@ public final class Child {
     }
   }
 
-  /** Returns the exit status of the ended program; 128 and the number if a signal has ended it. */
+  /**
+   * Returns the program's exit status, or 128 plus the signal number if a signal terminated it.
+   */
   int status() {
     Process now = process;
     return now == null ? 128 + endSignal : now.exitValue();
   }
 
-  /** Returns the same after the end of all that a signal should have ended. */
+  /**
+   * Returns the exit status. If a signal has requested shutdown, first stops the program and its descendants.
+   */
   int finish() throws InterruptedException {
     if (isEnding()) {
       stop();
@@ -170,7 +180,7 @@ public final class Child {
 
   private synchronized void forward(String signal, boolean isFromTerminal) {
     noteEnd(signal);
-    // The terminal has sent it to the program too, and a second Ctrl-C often means "at once".
+    // The terminal has already sent the signal to the program, and a second Ctrl-C often means "exit immediately".
     if (!isFromTerminal) {
       send(signal);
     }
@@ -195,7 +205,9 @@ public final class Child {
     }
   }
 
-  /** Sends a signal, by its name without SIG or its number, if the program runs. */
+  /**
+   * Sends a signal, given by number or by name without SIG, if the program is running.
+   */
   synchronized void send(String signal) {
     Process now = process;
     if (now == null || !now.isAlive()) {
@@ -215,7 +227,9 @@ public final class Child {
     }
   }
 
-  /** Ends the program and all that it has started, and waits until they are gone. */
+  /**
+   * Stops the program and all its descendants, and waits until they have exited.
+   */
   void stop() throws InterruptedException {
     isStopped = true;
     long end = System.nanoTime() + killTimeout.toNanos();

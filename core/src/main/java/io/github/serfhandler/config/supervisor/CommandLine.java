@@ -25,7 +25,7 @@ public final class CommandLine {
 
   private final String name;
 
-  // In these two, each character stands for one byte.
+  // In argv and environment, each character represents one byte.
   private final List<String> argv;
   private final Map<String, String> environment;
 
@@ -34,9 +34,8 @@ public final class CommandLine {
 
   /**
    * Creates the command line.
-   *
-   * @param argv the last arguments of this process
-   * @throws StartException if there is no such program, or it is not executable
+   * @param argv the program and its arguments, which are the trailing arguments of this process
+   * @throws StartException if the program does not exist or is not executable
    */
   public CommandLine(List<String> argv) throws IOException, InterruptedException {
     this.name = argv.get(0);
@@ -46,7 +45,9 @@ public final class CommandLine {
     Optional<Path> unused = find();
   }
 
-  /** Returns the program's file; empty if Java cannot encode a name that it would have to try. */
+  /**
+   * Resolves the program's file; empty if Java cannot encode a path that it would have to try.
+   */
   private Optional<Path> find() {
     if (!ExecScript.isEncodable(argv.get(0))) {
       return Optional.empty();
@@ -88,10 +89,8 @@ public final class CommandLine {
   }
 
   /**
-   * Returns a builder for a child with the streams of this process, the caller's environment, and
-   * these variables, which take precedence.
-   *
-   * @throws StartException if the program could not be started now
+   * Returns a builder for a child process with this process's standard streams, the caller's environment, and the given variables, which take precedence.
+   * @throws StartException if the program cannot currently be started
    */
   ProcessBuilder builder(Map<String, String> variables) {
     Map<String, String> base = new LinkedHashMap<>(environment);
@@ -106,9 +105,8 @@ public final class CommandLine {
   }
 
   /**
-   * Tells the launcher to replace itself with the program when this JVM has exited with 0.
-   *
-   * @throws StartException if the program could not be started now
+   * Tells the launcher to exec the program once this JVM has exited with status 0.
+   * @throws StartException if the program cannot currently be started
    */
   void exec(Map<String, String> variables) throws IOException {
     ExecScript script = script(environment, variables);
@@ -117,15 +115,16 @@ public final class CommandLine {
   }
 
   /**
-   * Checks the program with the caller's environment alone.
-   *
-   * @throws StartException if the program could not be started now
+   * Checks that the program can be started with just the caller's environment.
+   * @throws StartException if the program cannot currently be started
    */
   public void check() {
     ExecScript unused = script(environment, Map.of());
   }
 
-  /** Reports what the program loses if this machine has only a minimal {@code env}. */
+  /**
+   * Logs the limitations that apply if this machine's {@code env} lacks the GNU options.
+   */
   void warnOfLimits(Map<String, String> variables, Consumer<String> log) {
     if (hasGnuEnv) {
       return;
@@ -189,7 +188,9 @@ public final class CommandLine {
     return builder;
   }
 
-  /** Returns the bytes of the arguments, which Java may have decoded with losses. */
+  /**
+   * Returns the raw bytes of the arguments, since Java's decoding may be lossy.
+   */
   private static List<String> typed(List<String> argv) throws IOException {
     List<String> all =
         List.of(Files.readString(Path.of("/proc/self/cmdline"), ISO_8859_1).split("\0", -1));
@@ -203,7 +204,9 @@ public final class CommandLine {
     return new StartException(name, reason, false);
   }
 
-  /** Returns only the program: its arguments may be secret. */
+  /**
+   * Returns only the program's name, because its arguments may be secret.
+   */
   @Override
   public String toString() {
     return name;

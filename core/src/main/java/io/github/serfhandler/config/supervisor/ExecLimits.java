@@ -24,7 +24,9 @@ record ExecLimits(long total) {
   private static final long MIN_TOTAL = 128 * 1024;
   private static final long MAX_TOTAL = 6 * 1024 * 1024;
 
-  /** For the program's path, the interpreter of a script, and the variables that a shell adds. */
+  /**
+   * Bytes reserved for the program's path, a script's interpreter, and the variables that a shell adds.
+   */
   private static final int RESERVE = 8 * 1024;
 
   private static final Pattern STACK = Pattern.compile("Max stack size +(\\d{1,18}) ");
@@ -41,7 +43,9 @@ record ExecLimits(long total) {
     return new ExecLimits(Math.max(MIN_TOTAL, Math.min(quarter, MAX_TOTAL)));
   }
 
-  /** Returns why Linux would refuse to start this process, and the remedy; never a value. */
+  /**
+   * Returns why Linux would refuse to start the process, with a remedy. The message never contains the value of a variable.
+   */
   Optional<String> problem(ProcessBuilder process) {
     long size = RESERVE;
     for (Map.Entry<String, String> variable : process.environment().entrySet()) {
@@ -59,7 +63,7 @@ record ExecLimits(long total) {
       }
       size += length(argument) + 1 + Long.BYTES;
     }
-    // The script becomes arguments of env: two pointers for each carrier, which takes 30 bytes.
+    // The script is expanded into arguments of env, with two pointers per carrier variable. Each carrier takes 30 bytes of the script, so the script's length is an upper bound.
     size += length(process.command().get(2));
     return size <= total
         ? Optional.empty()

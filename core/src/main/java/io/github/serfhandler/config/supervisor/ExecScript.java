@@ -120,7 +120,8 @@ final class ExecScript {
     for (String name : present) {
       if (isShellName(name) && !exported.containsKey(name)) {
         if (RESERVED.matcher(name).matches()) {
-          unwanted.add(name); // It may be read-only.
+          // The variable may be read-only, so env removes it instead of the shell.
+          unwanted.add(name);
         } else {
           script.append("unset ").append(name).append('\n');
         }
@@ -167,7 +168,7 @@ final class ExecScript {
     return Launcher.umask().map(mask -> "umask " + mask + "\n").orElse("")
         + ("exec /usr/bin/env" + options + " -u " + String.join(" -u ", unwanted))
         + (" " + assignments)
-        // env would take a program with = in its name for a variable.
+        // env would treat a program with = in its name as a variable assignment.
         + (argv.get(0).contains("=") ? " nice -n 0 --" : "")
         + " \"$@\"\n";
   }

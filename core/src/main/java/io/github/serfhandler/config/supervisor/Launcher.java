@@ -41,7 +41,9 @@ public final class Launcher {
     return property("umask");
   }
 
-  /** Returns the caller's environment. Each character of a name or value stands for one byte. */
+  /**
+   * Returns the caller's environment. Each character of a name or value represents one byte.
+   */
   static Map<String, String> environment() throws IOException {
     Path file = Path.of("/proc", property("pid").orElse("self"), "environ");
     Map<String, String> environment = new LinkedHashMap<>();
@@ -67,10 +69,8 @@ public final class Launcher {
   }
 
   /**
-   * Starts a thread that reports each signal that the launcher receives, and halts the JVM if the
-   * launcher is killed.
-   *
-   * @param receiver gets the name without SIG, or the number of a real-time signal
+   * Starts a thread that reports each signal that the launcher receives, and halts the JVM if the launcher is killed.
+   * @param receiver receives the signal's name without SIG, or the number of a real-time signal
    * @return false if no launcher relays signals
    */
   public static boolean relaySignals(Consumer<String> receiver) throws IOException {
@@ -91,9 +91,11 @@ public final class Launcher {
         int next = pipe.read();
         if (next < 0) {
           if (ProcessStat.of("self").filter(self -> self.parent() != pid()).isPresent()) {
-            Runtime.getRuntime().halt(1); // Nobody could stop a supervisor without its launcher.
+            // Without its launcher, the supervisor could not be stopped.
+            Runtime.getRuntime().halt(1);
           }
-          Thread.sleep(POLL_MILLIS); // Before 5.1, bash provides a file instead of a pipe.
+          // Poll, because bash before 5.1 provides a file instead of a pipe.
+          Thread.sleep(POLL_MILLIS);
         } else if (Character.isLetterOrDigit(next)) {
           name.append((char) next);
         } else if (!name.isEmpty()) {

@@ -20,10 +20,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * What the agent tells {@code run} about this node, in the file {@value #FILE}. Immutable.
- *
- * @param slots for each product, after how many millionths of a {@code spread} this node begins
- * @param turns the keys that the nodes get one after the other now
+ * The information about this node that the daemon provides to the {@code run} command, in the file {@value #FILE}. Immutable.
+ * @param slots this node's time slot for each product, in millionths of a {@code spread}
+ * @param turns the keys that currently have a rolling update in progress
  * @param own the services that this node runs, as {@code PRODUCT/SERVICE}
  */
 record NodeInfo(Map<String, Long> slots, Set<String> turns, Set<String> own) {
@@ -44,7 +43,9 @@ record NodeInfo(Map<String, Long> slots, Set<String> turns, Set<String> own) {
     return new NodeInfo(slots, new TreeSet<>(turns), own);
   }
 
-  /** Returns the time slot of this node in a spread; empty if it is not in the product. */
+  /**
+   * Returns this node's delay within a spread; empty if the node does not subscribe to the product.
+   */
   Optional<Duration> slot(String product, Duration spread) {
     return Optional.ofNullable(slots.get(product))
         .map(part -> spread.multipliedBy(part).dividedBy(WHOLE));
@@ -62,7 +63,9 @@ record NodeInfo(Map<String, Long> slots, Set<String> turns, Set<String> own) {
         + "\n";
   }
 
-  /** Reads the file; empty if there is none that can be used. */
+  /**
+   * Reads the file; empty if it is missing or invalid.
+   */
   static Optional<NodeInfo> read(FileStore store, Path confDir) {
     try {
       return store

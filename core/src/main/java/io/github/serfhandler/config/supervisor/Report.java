@@ -13,12 +13,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What {@code run} tells the agent about its program. Immutable.
- *
- * @param versions the {@link #number} of each key that it has read, by {@code PRODUCT/KEY}
- * @param reason why the program does not work with these yet, without configuration; empty if it
- *     does
- * @param isFailure whether that needs more than time
+ * The status of a supervised program, which the {@code run} command reports to the daemon. Immutable.
+ * @param versions the {@link #number} of each key that was read, by {@code PRODUCT/KEY}
+ * @param reason why the program is not yet running with these versions, without configuration values; empty if it is
+ * @param isFailure whether the reason is a failure rather than a delay
  */
 record Report(String program, Map<String, Long> versions, String reason, boolean isFailure) {
   /** The directory of the reports, in {@link StateFile#FOLDER}. */
@@ -26,14 +24,16 @@ record Report(String program, Map<String, Long> versions, String reason, boolean
 
   static final int MAX_BYTES = 64 * 1024;
 
-  /** Any user who may write a report can put anything into it. */
+  /**
+   * Sanitizes the texts, since any user who may write a report controls its content.
+   */
   Report {
     program = SafeText.shorten(SafeText.replace(program, ' '), 100);
     reason = SafeText.shorten(SafeText.replace(reason, ' '), 300);
   }
 
   /**
-   * Returns the version in the file of a key; -1 if there is none. A hash could betray a secret.
+   * Returns the version number in a key's file; -1 if there is none. Reports use the number because a hash could leak a secret.
    */
   static long number(VisibleFile file) {
     return file.update().map(update -> update.version().number()).orElse(-1L);
@@ -51,7 +51,9 @@ record Report(String program, Map<String, Long> versions, String reason, boolean
         .line();
   }
 
-  /** Reads a file from its start; empty if it has no whole report. */
+  /**
+   * Reads a report from the start of a file; empty if the file has no complete report.
+   */
   static Optional<Report> read(FileChannel file) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), MAX_BYTES));
     file.read(bytes, 0);

@@ -20,16 +20,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file with the {@link Report} of this process. Confined to one thread.
- *
- * <p>Its lock shows the agent that the process lives, also from a container. The same command gets
- * the same file again, or the next one if it runs several times. The program does not depend on the
- * file: what goes wrong with it is one warning.
+ * The file that holds this process's {@link Report}. Confined to one thread.
+ * <p>A lock on the file shows the daemon that the process is alive, even from inside a container. The same command reuses the same file, and concurrent runs of it use the next free one. The program does not depend on the file, so any error with it only causes one warning.
  */
 final class ReportFile implements AutoCloseable {
   private static final int MAX_COPIES = 256;
 
-  /** The agent may look at the lock at the same moment. */
+  /**
+   * How long to wait for the lock, which the daemon may be probing at the same moment.
+   */
   private static final Duration LOCK_TIMEOUT = Duration.ofMillis(20);
 
   private final Path folder;
@@ -42,9 +41,8 @@ final class ReportFile implements AutoCloseable {
   private boolean followsFailure;
 
   /**
-   * Creates it without a file.
-   *
-   * @param command what tells this command from others
+   * Creates the object without opening a file.
+   * @param command a string that distinguishes this command from others
    */
   ReportFile(Path confDir, String command, Consumer<String> log) {
     this.folder = confDir.resolve(StateFile.FOLDER).resolve(Report.FOLDER);
@@ -53,12 +51,16 @@ final class ReportFile implements AutoCloseable {
     this.file = folder;
   }
 
-  /** Returns whether the process before this one has left a failure. */
+  /**
+   * Returns whether the previous process left a failure report in the file.
+   */
   boolean followsFailure() {
     return followsFailure;
   }
 
-  /** Writes a report if it is a new one, or somebody has removed the file. */
+  /**
+   * Writes a report if it has changed or the file was removed.
+   */
   void write(Report report) throws InterruptedException {
     if (report.equals(last) && (channel == null || Files.exists(file))) {
       return;
@@ -66,7 +68,7 @@ final class ReportFile implements AutoCloseable {
     last = report;
     try {
       FileChannel open = channel != null && Files.exists(file) ? channel : open();
-      // With one call and never shorter, so that the agent reads no part of another report.
+      // Write in one call and pad to the old length, so that the daemon never reads parts of two reports.
       byte[] bytes = report.bytes();
       byte[] padded =
           Arrays.copyOf(
@@ -111,7 +113,9 @@ final class ReportFile implements AutoCloseable {
     throw new IOException("all files are locked");
   }
 
-  /** Empties the file, unless it tells of a failure. */
+  /**
+   * Truncates the file, unless it reports a failure.
+   */
   @Override
   public void close() throws IOException {
     try (FileChannel open = channel) {

@@ -7,13 +7,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a program has to be restarted. Has no clock: the caller passes the time in
- * nanoseconds. Not thread-safe.
- *
- * <p>Other configuration and a new instance of a service count once nothing has changed for half a
- * second, and then the node waits for its time slot. An instance that has gone counts only after
- * {@link #ABSENCE}. Otherwise two programs that use each other would never come to rest: the
- * restart of one takes it out of use for some seconds, which restarts the other.
+ * Decides when a supervised program must be restarted. It has no clock: the caller passes the time in nanoseconds. Not thread-safe.
+ * <p>A configuration change or a new service instance triggers a restart once nothing has changed for half a second and the node's time slot has come. A lost instance triggers one only after {@link #ABSENCE}. Otherwise two programs that consume each other would restart forever, because restarting one takes it out of rotation for a few seconds, which restarts the other.
  */
 final class RestartPlan {
   static final Duration ABSENCE = Duration.ofSeconds(30);
@@ -32,7 +27,9 @@ final class RestartPlan {
   private @Nullable Long neededSince;
   private String reason = "";
 
-  /** Creates the plan for a program that has got these values. */
+  /**
+   * Creates the plan for a program that was started with the given values.
+   */
   RestartPlan(Values given) {
     this.given = given;
     this.seen = given;
@@ -40,9 +37,8 @@ final class RestartPlan {
 
   /**
    * Returns whether to restart now.
-   *
-   * @param counts the services whose changes count
-   * @param slot how long this node waits for others
+   * @param counts selects the services whose changes trigger a restart
+   * @param slot how long this node waits so that other nodes can restart first
    */
   boolean isDue(Values values, Predicate<ServiceName> counts, Duration slot, long now) {
     Optional<ServiceName> gone = given.beyond(values, counts);

@@ -1,6 +1,8 @@
 package io.github.serfhandler.config.supervisor;
 
-/** A program cannot be started. The message is one line, and has no value of a variable. */
+/**
+ * Thrown if a program cannot be started. The message is one line and contains no values of variables.
+ */
 public final class StartException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -11,7 +13,9 @@ public final class StartException extends RuntimeException {
     this.isMissing = isMissing;
   }
 
-  /** Returns the exit status of a shell: 127 if there is no such program, else 126. */
+  /**
+   * Returns the exit status that a shell would use: 127 if the program does not exist, otherwise 126.
+   */
   public int status() {
     return isMissing ? 127 : 126;
   }

@@ -31,15 +31,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The programs that {@code run} has started on this node, as the agent sees them: reads their
- * {@link Report}s, and writes the {@link NodeInfo} for them. Does nothing as long as the directory
- * of the reports is missing. Thread-safe.
+ * The daemon's view of the programs that the {@code run} command supervises on this node. It reads their {@link Report}s and writes the {@link NodeInfo} for them. It does nothing while the report directory does not exist. Thread-safe.
  */
 public final class SupervisedPrograms implements KeyReaders {
-  /** The status of a product asks about each of its keys. */
+  /**
+   * How long reports are cached. A product's status needs them once for each of its keys.
+   */
   private static final long CACHE_NANOS = Duration.ofMillis(100).toNanos();
 
-  /** How long the failure of a process that has ended is shown. */
+  /**
+   * How long the failure of an exited process is shown.
+   */
   private static final long FAILURE_MILLIS = Duration.ofMinutes(10).toMillis();
 
   private final Path confDir;
@@ -52,7 +54,9 @@ public final class SupervisedPrograms implements KeyReaders {
   private @Nullable Snapshot snapshot;
   private boolean isWritten;
 
-  /** Creates it without reading or writing anything. */
+  /**
+   * Creates the object without any I/O.
+   */
   public SupervisedPrograms(Path confDir, FileStore store, System.Logger log) {
     this.confDir = confDir;
     this.folder = confDir.resolve(StateFile.FOLDER).resolve(Report.FOLDER);
@@ -60,14 +64,18 @@ public final class SupervisedPrograms implements KeyReaders {
     this.placeFile = new StateFile(store, confDir, NodeInfo.FILE, log);
   }
 
-  /** Takes the present state of the cluster. */
+  /**
+   * Accepts the current snapshot of the cluster.
+   */
   @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   public synchronized void offer(Snapshot next) {
     isWritten &= next == snapshot;
     snapshot = next;
   }
 
-  /** Writes the place of this node if that has changed, or a first program has appeared. */
+  /**
+   * Writes the {@link NodeInfo} if it has changed or the first supervised program has appeared.
+   */
   public synchronized void writeStatus() {
     if (!folder.toFile().exists()) {
       isWritten = false;
@@ -113,7 +121,9 @@ public final class SupervisedPrograms implements KeyReaders {
     }
   }
 
-  /** Returns the programs that cannot get their configuration, or have ended after a change. */
+  /**
+   * Returns problems for the programs that cannot use their configuration or have exited after a change.
+   */
   public List<Problem> problems() {
     return reports().stream()
         .filter(Report::isFailure)
@@ -156,7 +166,9 @@ public final class SupervisedPrograms implements KeyReaders {
     return List.copyOf(reports.values());
   }
 
-  /** Returns the report of a living process, or a recent failure with the present versions. */
+  /**
+   * Returns the report of a running process, or a recent failure report for the current versions.
+   */
   private Optional<Report> read(File file) {
     try (FileChannel channel = Directories.openToRead(file.toPath())) {
       Optional<Report> report = Report.read(channel);

@@ -19,38 +19,26 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a program with its {@link Values}, and restarts it when they change. Confined to one thread.
- *
- * <table>
- *   <caption>What happens when</caption>
- *   <tr><td>a key is missing at the start</td><td>it waits for it</td></tr>
- *   <tr><td>values change</td><td>it restarts the program, see {@link RestartPlan}; in a rollout
- *       without a time slot</td></tr>
- *   <tr><td>a service of this node changes</td><td>nothing, unless it was named: it may be the
- *       program itself</td></tr>
- *   <tr><td>new values cannot be used, or a key is deleted</td><td>the program goes on with the
- *       old ones</td></tr>
- *   <tr><td>the program ends</td><td>this ends with its status; to start it again is the job of
- *       systemd or Docker</td></tr>
- *   <tr><td>it fails with a version on trial</td><td>it waits until the rollout takes that back,
- *       and starts it again</td></tr>
- * </table>
+ * Runs a program with its {@link Values} and restarts it when they change. Confined to one thread. <table> <caption>Events and reactions</caption> <tr><td>A key is missing at startup.</td><td>The supervisor waits for the key.</td></tr> <tr><td>Values change.</td><td>The program is restarted; see {@link RestartPlan}. During a rolling update, it does not wait for a time slot.</td></tr> <tr><td>A service of this node changes.</td><td>Nothing happens unless the service was named explicitly, because it may be the program itself.</td></tr> <tr><td>New values cannot be used, or a key is deleted.</td><td>The program keeps running with the old values.</td></tr> <tr><td>The program exits.</td><td>The supervisor exits with the same status. Restarting is left to systemd or Docker.</td></tr> <tr><td>The program fails with a staged version.</td><td>The supervisor waits for the rollback and then starts the program again.</td></tr> </table>
  */
 public final class Supervisor {
   private static final Duration POLL = Duration.ofMillis(200);
 
-  /** A program that has run so long has taken its values; health checks say more. */
+  /**
+   * How long a program must run before it counts as having accepted its values. Health checks provide further evidence.
+   */
   private static final long SETTLE_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /** A failure in this time after a change is taken for its result. */
+  /**
+   * A failure within this time after a change is attributed to the change.
+   */
   private static final long BLAME_NANOS = Duration.ofMinutes(1).toNanos();
 
   /**
-   * What to run it with. Immutable.
-   *
-   * @param keys at least one; later ones override earlier ones
-   * @param services the only ones that it gets; empty for all
-   * @param signal what is sent instead of a restart, without SIG
+   * The options of a supervised program. Immutable.
+   * @param keys at least one key or folder; later ones override earlier ones
+   * @param services the services to pass to the program; empty for all
+   * @param signal the signal to send instead of a restart, without SIG
    * @param isOnce whether changes are ignored
    */
   public record Options(
@@ -68,22 +56,32 @@ public final class Supervisor {
   private final ValueFiles files;
   private final ReportFile report;
 
-  /** The time slot if the agent tells none. */
+  /**
+   * The time slot to use if the daemon provides none.
+   */
   private final Duration randomSlot;
 
-  /** The last values that can be used; null before the first. */
+  /**
+   * The last usable values; null before the first.
+   */
   private @Nullable Values values;
 
-  /** Why the present ones cannot be used; empty if they can. */
+  /**
+   * Why the current values cannot be used; empty if they can.
+   */
   private String problem = "";
 
   private boolean isMissing;
   private long startedAt;
 
-  /** Whether the last start was for a change, or repeats one that has failed. */
+  /**
+   * Whether the last start was caused by a change, or retries such a start that failed.
+   */
   private boolean isForChange;
 
-  /** Creates it; {@code log} receives one line for each event, without values. */
+  /**
+   * Creates a supervisor. {@code log} receives one line per event, without configuration values.
+   */
   public Supervisor(
       Path confDir, FileStore store, Child child, Options options, Consumer<String> log) {
     this.confDir = confDir;
@@ -108,11 +106,10 @@ public final class Supervisor {
   }
 
   /**
-   * Runs the program until it ends, and returns its exit status.
-   *
-   * @throws StartException if it cannot be started
-   * @throws RenderException if its first values cannot be used
-   * @throws StoreException if they cannot be read
+   * Runs the program until it exits, and returns its exit status.
+   * @throws StartException if the program cannot be started
+   * @throws RenderException if the initial values cannot be used
+   * @throws StoreException if the initial values cannot be read
    */
   public int run() throws IOException, InterruptedException {
     if (options.isOnce()) {
@@ -138,12 +135,15 @@ public final class Supervisor {
     }
   }
 
-  /** Reads the values. Before the first start, only a missing key is waited for. */
+  /**
+   * Reads the values. Before the first start, any error other than a missing key is thrown.
+   */
   private void refresh() {
     try {
       if (files.refresh() || (!problem.isEmpty() && !isMissing)) {
         Values next = files.values();
-        if (values == null || options.signal().isEmpty()) { // Else it gets no more variables.
+        // With a signal instead of a restart, the new variables are never passed, so they need no check.
+        if (values == null || options.signal().isEmpty()) {
           ProcessBuilder unused = child.command().builder(next.variables());
         }
         values = next;
@@ -168,7 +168,9 @@ public final class Supervisor {
     problem = text;
   }
 
-  /** Checks again just before a stop: the program's file may have gone since the values changed. */
+  /**
+   * Checks again, just before the program is stopped, that it can be started. Its file may have been removed since the values changed.
+   */
   private boolean canRestart(Values next) {
     try {
       ProcessBuilder unused = child.command().builder(next.variables());
@@ -196,7 +198,9 @@ public final class Supervisor {
     return given;
   }
 
-  /** Follows the values until the program ends; returns true if it was stopped for a restart. */
+  /**
+   * Watches the values until the program exits; returns true if it was stopped for a restart.
+   */
   private boolean follow(Values given) throws InterruptedException {
     RestartPlan plan = new RestartPlan(given);
     for (child.await(POLL); child.isRunning(); child.await(POLL)) {
@@ -226,7 +230,8 @@ public final class Supervisor {
         isForChange = true;
       }
       if (!problem.isEmpty()) {
-        tell(isMissing ? "" : problem, !isMissing); // Who deletes a key waits for nothing.
+        // A deleted key is reported as done, so that the command that deleted it does not wait.
+        tell(isMissing ? "" : problem, !isMissing);
       } else if (!plan.reason().isEmpty()) {
         tell(child.command() + " waits for its time to restart", /* isFailure= */ false);
       } else {
@@ -249,7 +254,9 @@ public final class Supervisor {
         && files.keys().stream().anyMatch(key -> place.get().turns().contains(key.toString()));
   }
 
-  /** Reports the end of the program; returns true if a rollout has brought other values since. */
+  /**
+   * Reports the program's exit and, if it failed during a rolling update, waits for the rollback. Returns true if the values have changed since.
+   */
   private boolean awaitReturn(Values given) throws InterruptedException {
     long endedAt = System.nanoTime();
     boolean isOnTrial = isInTurns(NodeInfo.read(store, confDir));
@@ -269,7 +276,8 @@ public final class Supervisor {
     tell(failure, /* isFailure= */ true);
     while (isOnTrial && !child.isEnding() && System.nanoTime() - endedAt < BLAME_NANOS) {
       child.await(POLL);
-      isOnTrial = isInTurns(NodeInfo.read(store, confDir)); // First, so that no change is missed.
+      // Read this before refreshing the values, so that no change is missed.
+      isOnTrial = isInTurns(NodeInfo.read(store, confDir));
       refresh();
       if (!Objects.requireNonNull(values).config().equals(given.config())) {
         return true;

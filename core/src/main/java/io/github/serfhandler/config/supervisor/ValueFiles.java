@@ -34,8 +34,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Reads the {@link Values} of a program from the files that the agent keeps for applications, each
- * again when it has changed. Needs no other right. Confined to one thread.
+ * Reads a program's {@link Values} from the files that the daemon maintains for applications, rereading each file when it changes. Needs no permission other than reading those files. Confined to one thread.
  */
 final class ValueFiles {
   private static final int MAX_SERVICES_BYTES = 64 << 20;
@@ -55,7 +54,9 @@ final class ValueFiles {
   private SortedMap<ServiceName, List<Instance>> services = new TreeMap<>();
   private boolean isWarnedOfSize;
 
-  /** Creates it for keys and folders, of which the later ones override the earlier ones. */
+  /**
+   * Creates a reader for the given keys and folders. Later ones override earlier ones.
+   */
   ValueFiles(
       Path confDir,
       FileStore store,
@@ -71,9 +72,8 @@ final class ValueFiles {
   }
 
   /**
-   * Reads what has changed, and returns whether there was something.
-   *
-   * @throws StoreException if the file of a key cannot be read; the next call tries again
+   * Reads the files that have changed, and returns whether there were any.
+   * @throws StoreException if the file of a key cannot be read; the next call retries
    */
   boolean refresh() {
     boolean isChanged =
@@ -82,7 +82,8 @@ final class ValueFiles {
     for (Key key : keys()) {
       Path path = key.file(confDir);
       if (Files.exists(path.resolveSibling(""))
-          && !Files.isExecutable(path.resolveSibling(""))) { // Else it looks missing.
+          // Without this check, the file would appear to be missing.
+          && !Files.isExecutable(path.resolveSibling(""))) {
         throw StoreException.reading(path, new AccessDeniedException(path.toString()));
       }
       isChanged |= ifChanged(path, file -> files.put(key, VisibleFile.read(store, file, key)));
@@ -110,7 +111,9 @@ final class ValueFiles {
     return isChanged;
   }
 
-  /** Returns the named keys and the present keys of the folders, in the order of the selectors. */
+  /**
+   * Returns the named keys and the current keys of the folders, in the order of the selectors.
+   */
   Set<Key> keys() {
     Set<Key> keys = new LinkedHashSet<>();
     for (KeySelector selector : selectors) {
@@ -142,7 +145,9 @@ final class ValueFiles {
     return true;
   }
 
-  /** Keeps the last services if the file cannot be used. */
+  /**
+   * Reads the services file. If it cannot be used, the previous services are kept.
+   */
   private void readServices(Path file) {
     SortedMap<ServiceName, List<Instance>> found = new TreeMap<>();
     try {
@@ -183,7 +188,9 @@ final class ValueFiles {
         new ServiceRegistration(name.product(), name.service(), port));
   }
 
-  /** Returns the number in the file of each key, see {@link Report#number}. */
+  /**
+   * Returns the version number in each key's file; see {@link Report#number}.
+   */
   Map<String, Long> versions() {
     Map<String, Long> versions = new TreeMap<>();
     for (Key key : keys()) {
@@ -201,9 +208,8 @@ final class ValueFiles {
 
   /**
    * Returns the values.
-   *
-   * @throws MissingInputException if this node does not have a key, or any key of a folder
-   * @throws RenderException if a file is not valid, or two members would have the same name
+   * @throws MissingInputException if this node lacks a named key, or has no key in a named folder
+   * @throws RenderException if a file is invalid, or two JSON fields would have the same variable name
    */
   Values values() {
     MergedVariables config = new MergedVariables();

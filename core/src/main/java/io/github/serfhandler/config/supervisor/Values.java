@@ -17,10 +17,9 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * What a program gets as its environment. Immutable.
- *
- * @param config the variables of its keys
- * @param services the instances of the services that it gets
+ * The values that a supervised program receives as environment variables. Immutable.
+ * @param config the variables from its keys
+ * @param services the instances of the services that it receives
  */
 record Values(Map<String, String> config, SortedMap<ServiceName, List<Instance>> services) {
   /** Returns the variables, named as in {@code .env} files and {@code services.env}. */
@@ -43,7 +42,9 @@ record Values(Map<String, String> config, SortedMap<ServiceName, List<Instance>>
     return all;
   }
 
-  /** Returns the first of some services with an instance that the other values do not have. */
+  /**
+   * Returns the first service that matches {@code counts} and has an instance which {@code other} lacks.
+   */
   Optional<ServiceName> beyond(Values other, Predicate<ServiceName> counts) {
     return services.entrySet().stream()
         .filter(one -> counts.test(one.getKey()))
@@ -55,7 +56,9 @@ record Values(Map<String, String> config, SortedMap<ServiceName, List<Instance>>
         .findFirst();
   }
 
-  /** Returns nothing of the configuration. */
+  /**
+   * Omits the configuration, which may contain secrets.
+   */
   @Override
   public String toString() {
     return services.keySet().toString();

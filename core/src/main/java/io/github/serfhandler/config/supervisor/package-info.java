@@ -1,9 +1,5 @@
 /**
- * Runs a program with configuration and services as its environment. {@link
- * io.github.serfhandler.config.supervisor.Supervisor} does so in the process of {@code run}, and
- * needs only the files that the agent keeps; {@link
- * io.github.serfhandler.config.supervisor.SupervisedPrograms} is the agent's side, so that rollouts
- * wait for such programs. Called by {@code app}.
+ * Runs a program with configuration and services in its environment. {@link io.github.serfhandler.config.supervisor.Supervisor} does so in the process of the {@code run} command and needs only the files that the daemon maintains. {@link io.github.serfhandler.config.supervisor.SupervisedPrograms} is the daemon's side, which makes rolling updates wait for such programs. Called by {@code app}.
  */
 @NullMarked
 package io.github.serfhandler.config.supervisor;

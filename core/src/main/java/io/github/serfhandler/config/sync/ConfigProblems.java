@@ -26,23 +26,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is wrong with the configuration of this node: what it lacks, and where its files differ from
- * the published values. {@link ConfigSync} reports what it finds, on its thread; any thread may ask
- * for {@link #all}. What several keys of a product have in common is one problem.
+ * Collects the problems of this node's configuration: versions that it lacks, and files that differ from the published values. {@link ConfigSync} reports its findings on its own thread, and any thread may call {@link #all}. A fault that several keys of a product share is reported as one problem.
  */
 final class ConfigProblems {
-  /** The maximum number of files that are read to say what is wrong with them. */
+  /**
+   * Maximum number of damaged files that are read to report the cause.
+   */
   private static final int MAX_REASONS = 20;
 
   private static final int MAX_UNSENT = 1000;
   private static final long DISTRUST_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   /**
-   * What is wrong with one or more keys of a product. Immutable.
-   *
-   * @param one what to say of one key
-   * @param many what to say of several
-   * @param remedy what to do; empty for nothing, or if the reason says it
+   * A fault of one or more keys of a product. Immutable.
+   * @param one the text for a single key
+   * @param many the text for several keys
+   * @param remedy the suggested action; empty if there is none or the reason includes it
    */
   private record Fault(
       ProblemCode code,
@@ -52,7 +51,9 @@ final class ConfigProblems {
       String many,
       String reason,
       String remedy) {
-    /** Returns the problem of these keys; {@code before} is said before the reason. */
+    /**
+     * Returns the problem for the given keys. {@code before} is prefixed to the reason.
+     */
     Problem of(List<Key> keys, String before) {
       Key first = keys.get(0);
       boolean isOne = keys.size() == 1;
@@ -73,10 +74,14 @@ final class ConfigProblems {
   /** The files that differ from the newest version. */
   private final Map<Key, Fault> files = new ConcurrentHashMap<>();
 
-  /** Why products cannot be compared with another node. */
+  /**
+   * Why the comparison with another node failed, by product.
+   */
   private final Map<String, String> incomparable = new ConcurrentHashMap<>();
 
-  /** Why versions cannot be sent to nodes without them. */
+  /**
+   * Why a version cannot be sent to the nodes that lack it, by key.
+   */
   private final Map<Key, String> unsent = new ConcurrentHashMap<>();
 
   private final LongSupplier nanoTime;
@@ -84,17 +89,18 @@ final class ConfigProblems {
   @GuardedBy("this")
   private Optional<Map.Entry<Key, Replica.Rejection>> distrusted = Optional.empty();
 
-  /** When that was received last. */
+  /**
+   * When the untrusted version was last received.
+   */
   @GuardedBy("this")
   private long distrustedAt;
 
   private volatile Optional<String> limit = Optional.empty();
 
   /**
-   * Creates the problems of a copy.
-   *
-   * @param peerPort returns why others cannot fetch from this node; empty if they can
-   * @param nanoTime as {@link System#nanoTime}
+   * Creates a collector for a replica.
+   * @param peerPort supplies the reason why other nodes cannot fetch from this node; empty if they can
+   * @param nanoTime a time source like {@link System#nanoTime}
    */
   ConfigProblems(
       Replica replica, ConfigIndex index, Supplier<String> peerPort, LongSupplier nanoTime) {
@@ -104,10 +110,13 @@ final class ConfigProblems {
     this.nanoTime = nanoTime;
   }
 
-  /** The state of a key has changed; may read its file. */
+  /**
+   * Records that the state of a key has changed. May read the key's file.
+   */
   void changed(Key key, Optional<KeyState> now) {
     Drift drift = now.flatMap(KeyState::drift).orElse(Drift.UNMANAGED);
-    if (drift == Drift.UNMANAGED || drift == Drift.TRYING) { // Or as published.
+    // UNMANAGED also stands for a file that matches the published version.
+    if (drift == Drift.UNMANAGED || drift == Drift.TRYING) {
       files.remove(key);
     } else {
       files.put(key, fault(key, drift));
@@ -170,7 +179,9 @@ final class ConfigProblems {
     set(incomparable, product, problem);
   }
 
-  /** Sets why the newest version of a key cannot be sent to nodes without it; empty if it can. */
+  /**
+   * Sets why the newest version of a key cannot be sent to the nodes that lack it; empty if it can.
+   */
   void sent(Key key, String problem) {
     if (unsent.size() < MAX_UNSENT || unsent.containsKey(key)) {
       set(unsent, key, problem);
@@ -185,12 +196,16 @@ final class ConfigProblems {
     }
   }
 
-  /** Sets the warning that there are nearly too many keys; empty if there is none. */
+  /**
+   * Sets the warning that the key limit is near; empty if there is none.
+   */
   void limit(Optional<String> warning) {
     limit = warning;
   }
 
-  /** Nothing of a product is missing: another node has the same, or this node has left it. */
+  /**
+   * Clears a product's sync problems, because it matches another node or this node has left it.
+   */
   void forget(String product) {
     incomparable.remove(product);
     unsent.keySet().removeIf(key -> key.product().equals(product));
@@ -253,7 +268,9 @@ final class ConfigProblems {
     return found;
   }
 
-  /** Says what happened to the versions that are missing; one that is tried again has a reason. */
+  /**
+   * Returns the prefix which says that the missing versions were rejected; empty if fetching is retried, in which case the reason suffices.
+   */
   private static String rejected(List<Key> keys, Map<Key, Replica.Rejection> rejections) {
     Replica.@Nullable Rejection one = rejections.get(keys.get(0));
     return one == null || !one.isFinal()
@@ -264,8 +281,7 @@ final class ConfigProblems {
   }
 
   /**
-   * Returns the version that others send and this node does not trust. They repeat what it lacks,
-   * so it is over if nothing comes for a while.
+   * Returns a problem for the last untrusted version that other nodes sent. Anti-entropy resends what this node lacks, so the problem expires if the version is not received for a while.
    */
   @SuppressWarnings("ReferenceEquality") // See Replica.distrusted().
   private synchronized Optional<Problem> distrusted() {
@@ -295,7 +311,9 @@ final class ConfigProblems {
         .naming(product);
   }
 
-  /** Adds a version that others have, unless another process has stored it here meanwhile. */
+  /**
+   * Adds a fault for a version that other nodes have, unless another process has stored it here in the meantime.
+   */
   private void addMissing(Key key, Replica.Rejection missing, Map<Fault, List<Key>> faults) {
     KeyState state = index.keys(key.product()).get(key.name());
     Optional<Version> stored = state == null ? Optional.empty() : state.version();

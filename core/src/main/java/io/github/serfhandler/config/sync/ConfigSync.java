@@ -55,18 +55,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps this node's configuration in sync with the other nodes: runs the {@link AntiEntropy} beside
- * a Serf agent, on the thread {@code config-sync}, and serves and asks peers. Thread-safe.
- *
- * <p>All other threads only add messages to a queue of limited length. If it is full, messages are
- * dropped: the next digest reports the same again, and changes of files are found by reading the
- * directories, which happens every few seconds anyway, and at once after a drop.
+ * Keeps this node's configuration in sync with the other nodes. It runs {@link AntiEntropy} over a Serf agent on the thread {@code config-sync}, serves peers and fetches from them. Thread-safe.
+ * <p>All other threads only add messages to a bounded queue. If the queue is full, messages are dropped. That is safe, because the next digest reports the same difference again, and file changes are found by scanning the directories, which happens every few seconds and immediately after a drop.
  */
 public final class ConfigSync
     implements Broadcaster, SnapshotListener, Replica.Listener, AutoCloseable {
   private static final int MAX_QUEUE = 4096;
 
-  /** Of the digests in the queue; one has some 400 bytes by default. */
+  /**
+   * Maximum total size of the digests in the queue. A digest has about 400 bytes by default.
+   */
   private static final int MAX_DIGEST_BYTES = 2 << 20;
 
   private static final Duration REFRESH = Duration.ofSeconds(5);
@@ -101,29 +99,32 @@ public final class ConfigSync
   private volatile boolean refreshNow = true;
   private volatile boolean agentAnswers;
 
-  /** {@link AntiEntropy#outOfSync}, some seconds old. */
+  /**
+   * A copy of {@link AntiEntropy#outOfSync} that may be a few seconds old.
+   */
   private volatile Map<String, Boolean> outOfSync = Map.of();
 
-  // Used by the thread that follows the agent.
+  // Confined to the thread that polls the Serf agent.
   private final PartitionHealDetector healing = new PartitionHealDetector();
 
   // Written by the thread config-sync.
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
 
-  /** Why products could not be read at the last refresh, which is logged once. */
+  /**
+   * The read errors of the last refresh, kept so that each is logged only once.
+   */
   private Set<String> loggedProblems = Set.of();
 
   private long nextRefresh;
   private long nextCount;
 
   /**
-   * Creates a synchronisation that starts with the first pass of discovery.
-   *
+   * Creates the synchronizer, which starts with the first discovery pass.
    * @param replica this node's configuration
-   * @param index its keys; closed with this
-   * @param client must be closed after this
+   * @param index the index of its keys; closed with this object
+   * @param client the Serf client; must be closed after this object
    * @param confDir the configuration directory
-   * @param nanoTime as {@link System#nanoTime}
+   * @param nanoTime a time source like {@link System#nanoTime}
    * @throws PeerException if the peer port cannot be opened
    */
   public ConfigSync(
@@ -167,7 +168,7 @@ public final class ConfigSync
     replica.useIndex(index);
   }
 
-  // Called by the thread that follows the agent.
+  // Called by the thread that polls the Serf agent.
 
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
@@ -204,7 +205,7 @@ public final class ConfigSync
     enqueue(
         () -> {
           if (replica.shared().contains(key.product())) {
-            // Another process may have stored it already: a forked one, or a command.
+            // A forked handler or a command may already have stored the update.
             refresh(key);
             convergence.updateReceived(key.product(), key.name(), version, nanoTime.getAsLong());
           }
@@ -239,7 +240,7 @@ public final class ConfigSync
 
   @Override
   public void digestReceived(byte[] payload) {
-    // Any member can send many long ones, and the next comparison brings the same again.
+    // Any member can send many large digests. Dropping one is safe, because the next comparison finds the same difference.
     if (digestBytes.addAndGet(payload.length) <= MAX_DIGEST_BYTES
         && enqueue(
             () -> {
@@ -268,7 +269,9 @@ public final class ConfigSync
         });
   }
 
-  /** Returns false if the queue is full. */
+  /**
+   * Queues a message; returns false if the queue is full.
+   */
   @CanIgnoreReturnValue
   private boolean enqueue(Message message) {
     boolean added = queue.offer(message);
@@ -281,7 +284,9 @@ public final class ConfigSync
 
   // Called by the thread config-sync.
 
-  /** Does what is due, and returns the nanoseconds until the next call. */
+  /**
+   * Performs the work that is due, and returns the nanoseconds until the next call.
+   */
   private long step() throws InterruptedException {
     if (closing) {
       tag.withdraw();
@@ -291,7 +296,7 @@ public final class ConfigSync
     boolean isDue = false;
     for (int i = 0; i < MAX_QUEUE && !isDue && !queue.isEmpty(); i++) {
       handle(queue.remove());
-      // Others must not wait until nothing changes here any more.
+      // A constant stream of local changes must not delay the messages to other nodes.
       isDue = convergence.nextDeadline() <= nanoTime.getAsLong();
     }
     long now = nanoTime.getAsLong();
@@ -306,7 +311,7 @@ public final class ConfigSync
               }
             });
         leftProducts.check(snapshot, used, now);
-        subscribe(now); // It may have removed the files of a product.
+        subscribe(now); // The check may have removed the files of a product.
       } else {
         leftProducts.pause();
       }
@@ -317,7 +322,9 @@ public final class ConfigSync
     return queue.isEmpty() ? Math.min(nextRefresh - now, convergence.nextDeadline() - now) : 0;
   }
 
-  /** One message that fails must not delay the others. */
+  /**
+   * Runs a message and logs any exception, so that one failure does not delay the other messages.
+   */
   private void handle(Message message) throws InterruptedException {
     try {
       message.run();
@@ -339,7 +346,8 @@ public final class ConfigSync
       }
       convergence.compareSoon(now);
     }
-    if (server != null && self != null) { // Last, because others may ask at once.
+    // Announce the port last, because other nodes may connect immediately.
+    if (server != null && self != null) {
       tag.announce(server.address(), self, now);
     }
   }
@@ -357,7 +365,9 @@ public final class ConfigSync
     }
   }
 
-  /** Reads what changed in the directories of all products. */
+  /**
+   * Scans the directories of all products for changes.
+   */
   private void refreshAll(long now) throws InterruptedException {
     refreshNow = false;
     Set<String> readBefore = index.products();
@@ -388,7 +398,9 @@ public final class ConfigSync
     }
   }
 
-  /** Returns what is wrong with the configuration of this node. Thread-safe. */
+  /**
+   * Returns the problems of this node's configuration. Thread-safe.
+   */
   public List<Problem> problems() {
     return faults.all();
   }
@@ -441,9 +453,8 @@ public final class ConfigSync
   }
 
   /**
-   * Passes on what the index has found.
-   *
-   * @param isInitial whether its product is read for the first time, so that nothing has changed
+   * Passes a change from the index to anti-entropy and the replica's listeners.
+   * @param isInitial whether the product is being read for the first time, so that the key has not actually changed
    */
   private void apply(ConfigIndex.Change change, boolean isInitial, long now) {
     String product = change.key().product();
@@ -480,7 +491,9 @@ public final class ConfigSync
     }
   }
 
-  /** An edit that was undone at once. A program may have read it. */
+  /**
+   * Handles an edit that was reverted before it was detected. A program may have read the edited file.
+   */
   private void rewritten(Key key) {
     KeyState state = index.keys(key.product()).get(key.name());
     if (state != null && state.newest().isPresent() && state.drift().isEmpty()) {
@@ -519,13 +532,15 @@ public final class ConfigSync
       case EDITED -> log.log(Level.WARNING, file + " was edited by hand" + fix);
       case BROKEN -> log.log(Level.WARNING, file + " is no valid configuration any more" + fix);
       case UNMANAGED -> log.log(Level.INFO, file + " was not published; it stays until an update");
-      case UNREADABLE -> log.log(Level.DEBUG, "cannot read " + file); // The store logs the fix.
+      case UNREADABLE -> log.log(Level.DEBUG, "cannot read " + file); // The store logs the remedy.
       case BEHIND -> log.log(Level.WARNING, "cannot write " + file + "; retrying soon");
       case TRYING -> log.log(Level.DEBUG, file + " has a version that is not published yet");
     }
   }
 
-  /** Sends the messages of the algorithm. Failures are like messages that gossip loses. */
+  /**
+   * Sends the anti-entropy messages. A failure is treated like a message lost in gossip.
+   */
   private final class Network implements GossipNetwork {
     private final Publisher publisher;
     private final Publisher ofStores;
@@ -568,7 +583,7 @@ public final class ConfigSync
         message.run();
         failing = false;
       } catch (InterruptedException e) {
-        Thread.currentThread().interrupt(); // At the end of the process.
+        Thread.currentThread().interrupt(); // The process is shutting down.
       } catch (TooLongException e) {
         String text = String.valueOf(e.getMessage());
         if (loggedOnce.size() < MAX_LOGGED_ONCE && loggedOnce.add(text)) {
@@ -613,7 +628,9 @@ public final class ConfigSync
     }
   }
 
-  /** Closes the peer port and ends pending work; waits some seconds at most. */
+  /**
+   * Closes the peer port and cancels pending work. Waits at most a few seconds.
+   */
   @Override
   public void close() {
     closing = true;

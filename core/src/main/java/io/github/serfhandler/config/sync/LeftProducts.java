@@ -21,14 +21,13 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Removes the configuration of products that this node has left, if another node belongs to them:
- * the last copy stays. Confined to one thread.
- *
- * <p>Only products that the node was subscribed to count, also before a restart; another program
- * may keep configuration of other products in the same directory.
+ * Removes the configuration of products that this node has left, provided that another node subscribes to them, so that the last copy is never removed. Confined to one thread.
+ * <p>Only products to which the node was subscribed, possibly before a restart, are removed. Another program may keep the configuration of other products in the same directory.
  */
 final class LeftProducts {
-  /** How long a product must be missing in the subscription while the agent answers. */
+  /**
+   * How long a product must be missing from the subscription, while the Serf agent is available, before it is removed.
+   */
   static final Duration WAIT = Duration.ofMinutes(1);
 
   private static final String NAME = "subscribed.json";
@@ -38,7 +37,9 @@ final class LeftProducts {
   private final Logger log;
   private final Map<String, Long> missingSince = new HashMap<>();
 
-  /** Subscribed now, or left and not removed yet. */
+  /**
+   * The products that are subscribed, or were left but have not been removed yet.
+   */
   private final Set<String> held = new TreeSet<>();
 
   LeftProducts(ConfigStore store, FileStore files, Path confDir, Logger log) {
@@ -51,11 +52,9 @@ final class LeftProducts {
   }
 
   /**
-   * To be called regularly while the agent answers.
-   *
-   * @param snapshot has the products of this node; where there are none, the tag may have been lost
-   *     by mistake, and nothing is removed; nor if the node may belong to others, too
-   * @param used those, and others that this process keeps
+   * Removes the products that were left long enough ago. Must be called regularly while the Serf agent is available.
+   * @param snapshot provides this node's subscription. Nothing is removed if the subscription is empty, since the tag may have been lost by mistake, or if it is open
+   * @param used the subscribed products and any others that this process keeps
    */
   void check(Snapshot snapshot, Set<String> used, long nanoTime) throws InterruptedException {
     ProductSubscription subscribed = snapshot.subscription();
@@ -78,12 +77,16 @@ final class LeftProducts {
     file.write(JsonArray.ofTexts(List.copyOf(held)).compact() + "\n");
   }
 
-  /** Returns the products of this node, and those that it has left and still has the files of. */
+  /**
+   * Returns this node's products, and those that it has left but whose files it still has.
+   */
   Set<String> held() {
     return held;
   }
 
-  /** The agent does not answer: the waiting begins again. */
+  /**
+   * Restarts the waiting period because the Serf agent is unavailable.
+   */
   void pause() {
     missingSince.clear();
   }

@@ -27,10 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Requests configuration from other nodes over the peer port. Thread-safe.
- *
- * <p>Request and reply are JSON, encrypted by {@link MessageCipher}; the reply has a value on each
- * line. There are three requests:
- *
+ * <p>Requests and responses are JSON, encrypted by {@link MessageCipher}. A response has one value per line. There are three requests:
  * <pre>{@code
  * {"v":2,"product":"shop","after":"db"}    the keys after db, in order; none after the last one
  *     {"key":"web","version":7,"sha256":"…","size":120,"order":"…"}
@@ -42,31 +39,35 @@ import java.util.concurrent.ConcurrentHashMap;
  *     {"key":"web","version":8}                                    not published yet
  *     {"port":81}
  * }</pre>
- *
- * <p>Instead of these, the reply can be {@code {"error":"…"}}.
+ * <p>On an error, the response is {@code {"error":"…"}}.
  */
 public final class PeerClient {
   static final String PATH = "/v1";
   static final int VERSION = 2;
 
-  /** Maximum size of a reply before its encryption: the longest content and its first line. */
+  /**
+   * Maximum size of a response before encryption, sufficient for the longest content and its header line.
+   */
   static final int MAX_REPLY_BYTES = Update.MAX_FILE_BYTES + 64 * 1024;
 
   /**
    * A key on another node. Immutable.
-   *
-   * @param size of the content in bytes
-   * @param signature of the version, if the peer has the first format
-   * @param order of the members, see {@link Update#order}
+   * @param size the size of the content in bytes
+   * @param signature the signature of the version, if the peer uses the legacy format
+   * @param order the order of the JSON fields; see {@link Update#order}
    */
   public record RemoteKey(
       String name, Version revision, long size, Optional<String> signature, String order) {
-    /** Creates a key whose members are in the order of their names, as far as known. */
+    /**
+     * Creates a key whose JSON fields are sorted by name or have an unknown order.
+     */
     public RemoteKey(String name, Version revision, long size, Optional<String> signature) {
       this(name, revision, size, signature, "");
     }
 
-    /** Returns whether this replaces what this node has, as {@link Update} says. */
+    /**
+     * Returns whether this version replaces the local entry, by the rule of {@link Update}.
+     */
     boolean replaces(Entry mine) {
       return revision.isNewerThan(mine.version())
           || (revision.equals(mine.version()) && order.compareTo(mine.order()) > 0);
@@ -76,7 +77,9 @@ public final class PeerClient {
   private final MessageCipher cipher;
   private final MessageCipher firstCipher;
 
-  /** The peers that know only {@link LegacyPeerFormat}. */
+  /**
+   * The peers that support only {@link LegacyPeerFormat}.
+   */
   private final Set<InetSocketAddress> firstFormat = ConcurrentHashMap.newKeySet();
 
   private final BlockingHttpClient http;
@@ -93,19 +96,17 @@ public final class PeerClient {
   }
 
   /**
-   * Sends the next requests to a peer in the first format. Without this, the peer rejects the first
-   * one and warns in its log that somebody does not know the secret.
+   * Uses the legacy format for further requests to a peer. Otherwise the peer would reject the first request and log a warning about a wrong secret.
    */
   void useFirstFormat(InetSocketAddress peer) {
     firstFormat.add(peer);
   }
 
   /**
-   * Returns some of the keys that a node has of a product, in their order.
-   *
-   * @param after the last key of the previous call, {@code ""} for the first one
-   * @return empty if there are no more
-   * @throws PeerException without a valid reply
+   * Returns the next page of a node's keys of a product, sorted by name.
+   * @param after the last key of the previous page, or {@code ""} for the first page
+   * @return the keys; empty if there are no more
+   * @throws PeerException if there is no valid response
    */
   List<RemoteKey> keys(InetSocketAddress peer, String product, String after)
       throws InterruptedException {
@@ -144,10 +145,9 @@ public final class PeerClient {
   }
 
   /**
-   * Returns the newest versions that a node has of these keys.
-   *
-   * @return without keys that the node does not have, and without the last ones if they are long
-   * @throws PeerException without a valid reply
+   * Returns a node's newest versions of the given keys.
+   * @return the updates, omitting keys that the node does not have and trailing keys that exceed the size limit
+   * @throws PeerException if there is no valid response
    */
   public List<Update> updates(InetSocketAddress peer, String product, List<RemoteKey> keys)
       throws InterruptedException {
@@ -175,9 +175,8 @@ public final class PeerClient {
   }
 
   /**
-   * Returns a version that a node offers before it is published.
-   *
-   * @throws PeerException without a valid reply, or if the content is not that of the version
+   * Fetches an unpublished version that a node offers.
+   * @throws PeerException if there is no valid response, or the content does not match the version
    */
   Update offered(InetSocketAddress peer, Key key, Version version) throws InterruptedException {
     return request(
@@ -202,16 +201,20 @@ public final class PeerClient {
           return update;
         },
         () -> {
-          throw new ForbiddenException(); // The first format does not know this.
+          throw new ForbiddenException(); // The legacy format has no such request.
         });
   }
 
-  /** Sends requests to a peer and reads the replies. */
+  /**
+   * Sends requests to a peer and reads the responses.
+   */
   private interface Request<T> {
     T send() throws IOException, InterruptedException;
   }
 
-  /** The peer does not know the secret, or not this format. */
+  /**
+   * Thrown if the peer has a different secret or does not support this format.
+   */
   private static final class ForbiddenException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -221,9 +224,8 @@ public final class PeerClient {
   }
 
   /**
-   * Sends a request in the format that the peer knows.
-   *
-   * @param first the request for {@link LegacyPeerFormat}
+   * Sends a request in the format that the peer supports.
+   * @param first the equivalent request in {@link LegacyPeerFormat}
    */
   private <T> T request(InetSocketAddress peer, String product, Request<T> newest, Request<T> first)
       throws InterruptedException {
@@ -244,7 +246,7 @@ public final class PeerClient {
       problem = "invalid reply: " + e.getMessage();
       cause = e;
     } catch (IOException e) {
-      firstFormat.remove(peer); // It may have been updated.
+      firstFormat.remove(peer); // The peer may have been upgraded.
       problem = e.getMessage() == null ? e.toString() : e.getMessage();
       cause = e;
     }
@@ -253,7 +255,9 @@ public final class PeerClient {
         cause);
   }
 
-  /** Sends a request with one more member and returns the lines of the reply. */
+  /**
+   * Sends a request with one additional JSON field, and returns the lines of the response.
+   */
   private List<byte[]> lines(InetSocketAddress peer, String product, String name, JsonValue value)
       throws IOException, InterruptedException {
     JsonObject content =

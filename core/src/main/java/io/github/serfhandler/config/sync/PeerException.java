@@ -3,8 +3,7 @@ package io.github.serfhandler.config.sync;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The peer port cannot be opened, or a peer did not answer a request. The message is one line with
- * the reason; it never contains a secret. Retrying is safe.
+ * Thrown if the peer port cannot be opened or a request to a peer fails. The message is one line with the reason and never contains a secret. Retrying is safe.
  */
 public final class PeerException extends RuntimeException {
   private static final long serialVersionUID = 1L;

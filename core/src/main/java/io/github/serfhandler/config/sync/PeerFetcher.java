@@ -41,26 +41,26 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches configuration from other nodes over the peer port: announced versions that are too long
- * for gossip, and everything newer of a product. Thread-safe; works on one thread, {@code
- * config-fetch}. The next digest that differs repeats what fails or exceeds a limit.
+ * Fetches configuration from other nodes over the peer port: announced versions that are too long for gossip, and all newer keys of a product. Thread-safe; the work runs on one thread, {@code config-fetch}. Work that fails or exceeds a limit is repeated after the next digest that differs.
  */
 final class PeerFetcher implements AutoCloseable {
   /**
-   * The tag that says where a member serves others: a port at the address that Serf has for it.
-   * Nodes of the first format write that address, too. Another address does not count: a member
-   * must not make others connect to machines of its choice.
+   * The tag that announces a member's peer port at the member's Serf address. Nodes that use the legacy format include that address in the tag. A tag with any other address is ignored, so that a member cannot make other nodes connect to machines of its choice.
    */
   static final String TAG = Publisher.PEER_TAG;
 
-  /** Address and port; an IPv6 address in brackets. */
+  /**
+   * Matches a port with an optional address. An IPv6 address is in brackets.
+   */
   private static final Pattern PLACE =
       Pattern.compile("(?:\\[?([0-9a-fA-F.:]{2,39})]?:)?([1-9][0-9]{0,4})");
 
   /** Maximum number of pending tasks. */
   private static final int MAX_PENDING = 256;
 
-  /** All nodes receive an announcement at once, so they wait up to this time for each node. */
+  /**
+   * The jitter per cluster member before a fetch, since all nodes receive an announcement at once.
+   */
   private static final long SPREAD_MILLIS = 10;
 
   private static final long MAX_SPREAD_MILLIS = 5_000;
@@ -86,7 +86,9 @@ final class PeerFetcher implements AutoCloseable {
   private final ScheduledThreadPoolExecutor thread;
   private volatile List<Member> others = List.of();
 
-  /** What the thread will do: {@code shop from node1} or {@code shop/db version 12}. */
+  /**
+   * The names of the pending tasks, such as {@code shop from node1} or {@code shop/db version 12}.
+   */
   private final Set<String> pending = ConcurrentHashMap.newKeySet();
 
   /** The last version of each key that this node rejected. Used by the thread config-fetch. */
@@ -95,10 +97,8 @@ final class PeerFetcher implements AutoCloseable {
   private long rejectedSince;
 
   /**
-   * Creates one that knows no members yet.
-   *
-   * @param report receives a product after each comparison with another node, and why it failed; an
-   *     empty reason if it did not
+   * Creates a fetcher that knows no members yet.
+   * @param report called after each comparison with another node, with the product and the error, which is empty on success
    */
   PeerFetcher(
       Replica replica,
@@ -119,15 +119,13 @@ final class PeerFetcher implements AutoCloseable {
               made.setDaemon(true);
               return made;
             },
-            new ThreadPoolExecutor.DiscardPolicy()); // After close() only.
+            new ThreadPoolExecutor.DiscardPolicy()); // Tasks are only discarded after close().
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
   /**
    * Sets the members of the cluster.
-   *
-   * @param ownTag the tag for the peer port of this process; another process can serve another one
-   *     under the same node name
+   * @param ownTag the tag value for this process's peer port; another process may serve a different port under the same node name
    */
   void members(List<Member> members, String agentName, String ownTag) {
     others =
@@ -137,14 +135,16 @@ final class PeerFetcher implements AutoCloseable {
             .toList();
     for (Member member : others) {
       InetSocketAddress address = address(member);
-      // Only nodes of the first format put their address into the tag.
+      // Only nodes that use the legacy format put their address into the tag.
       if (address != null && member.tag(TAG).indexOf(':') >= 0) {
         client.useFirstFormat(address);
       }
     }
   }
 
-  /** Returns whether a node serves others. */
+  /**
+   * Returns whether a node has a peer port.
+   */
   boolean canPull(String node) {
     Member member = member(node);
     return member != null && address(member) != null;
@@ -159,7 +159,9 @@ final class PeerFetcher implements AutoCloseable {
     return null;
   }
 
-  /** Returns the address where a member serves others; null if it does not. */
+  /**
+   * Returns the address of a member's peer port; null if it has none.
+   */
   static @Nullable InetSocketAddress address(Member member) {
     InetAddress own = member.addr();
     Matcher place = PLACE.matcher(member.tag(TAG));
@@ -171,7 +173,9 @@ final class PeerFetcher implements AutoCloseable {
         : null;
   }
 
-  /** Fetches everything that a node has newer of a product. */
+  /**
+   * Schedules a fetch of all keys of a product for which a node has a newer version.
+   */
   void pull(String product, String node) {
     schedule(product + " from " + node, 0, () -> pullNow(product, node));
   }
@@ -186,7 +190,9 @@ final class PeerFetcher implements AutoCloseable {
     return ThreadLocalRandom.current().nextLong(spread + 1);
   }
 
-  /** Fetches a version that is not published yet, as {@link Replica.Listener#offered}. */
+  /**
+   * Schedules a fetch of an unpublished version; see {@link Replica.Listener#offered}.
+   */
   void fetchOffered(Key key, Version version, String holder, Consumer<String> problem) {
     schedule(
         "offered %s %s %s".formatted(key, version, version.sha256()),
@@ -211,12 +217,16 @@ final class PeerFetcher implements AutoCloseable {
     return address;
   }
 
-  /** A task that may wait. */
+  /**
+   * A task that may block.
+   */
   private interface Task {
     void run() throws InterruptedException;
   }
 
-  /** Runs a task later, unless the same is pending. */
+  /**
+   * Schedules a task, unless a task with the same name is pending.
+   */
   private void schedule(String name, long delayMillis, Task task) {
     if (pending.size() >= MAX_PENDING || !pending.add(name)) {
       return;
@@ -228,7 +238,7 @@ final class PeerFetcher implements AutoCloseable {
               try {
                 task.run();
               } catch (InterruptedException e) {
-                Thread.currentThread().interrupt(); // By close() only.
+                Thread.currentThread().interrupt(); // Only close() interrupts this thread.
               } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
                 log.log(Level.ERROR, "internal error while fetching configuration", e);
               }
@@ -266,7 +276,9 @@ final class PeerFetcher implements AutoCloseable {
         && replica.isNewer(version.key(), version.version());
   }
 
-  /** Returns two random nodes that may have it by now, and the one that announced it. */
+  /**
+   * Returns the peers to try: two random nodes that may have the version by now, and then the node that announced it.
+   */
   private List<Member> peersWith(Announcement version) {
     List<Member> peers = new ArrayList<>();
     List<Member> holder = new ArrayList<>();
@@ -356,7 +368,7 @@ final class PeerFetcher implements AutoCloseable {
       }
       return updates.size();
     } catch (OutOfMemoryError | StackOverflowError e) {
-      // Long contents come alone, so others are hardly concerned.
+      // Large contents are fetched on their own, so rejecting the whole batch rarely affects other keys.
       for (RemoteKey key : keys) {
         reject(product + "/" + key.name(), key.revision());
       }
@@ -383,12 +395,14 @@ final class PeerFetcher implements AutoCloseable {
     rejected.put(name, revision);
   }
 
-  /** Ends pending work; waits at most 2 s. */
+  /**
+   * Cancels pending work. Waits at most 2 s.
+   */
   @Override
   public void close() {
     thread.shutdown();
     try {
-      // No interrupt at once: it would close a file that is just being written.
+      // Do not interrupt immediately, because that would close a file that is being written.
       if (!thread.awaitTermination(GRACE_MILLIS, TimeUnit.MILLISECONDS)) {
         var unused = thread.shutdownNow();
         boolean ignored = thread.awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS);

@@ -13,12 +13,8 @@ import java.net.Socket;
 import java.time.Duration;
 
 /**
- * The tag {@link PeerFetcher#TAG} of this node, which tells the others where to fetch. Confined to
- * one thread, except for {@link #problem}.
- *
- * <p>The tag is set whenever it is missing: after a start, and after a restart or reload of the
- * agent. If another process of this node serves its own port, the tag stays, and the digests of
- * this process have no name, so that nobody asks the wrong one.
+ * Maintains this node's {@link PeerFetcher#TAG} tag, which tells other nodes where to fetch. Confined to one thread, except for {@link #problem}.
+ * <p>The tag is set whenever it is missing: at startup, and after a restart or reload of the Serf agent. If another process on this node serves its own peer port, the tag is left unchanged, and this process's digests omit the node name, so that no node pulls from the wrong process.
  */
 final class PeerPortTag {
   private static final Duration RETRY = Duration.ofSeconds(10);
@@ -45,7 +41,9 @@ final class PeerPortTag {
     return problem;
   }
 
-  /** Sets the tag if this node, as Serf shows it, does not have it. */
+  /**
+   * Sets the tag if Serf does not show it on this node.
+   */
   void announce(InetSocketAddress port, Member self, long now) {
     String tag = self.tag(PeerFetcher.TAG);
     String value = Integer.toString(port.getPort());
@@ -61,7 +59,7 @@ final class PeerPortTag {
     InetAddress address = self.addr();
     InetSocketAddress other = PeerFetcher.address(self);
     isOwn = false;
-    // The tag of the first format has the address of this port, too.
+    // Compare the ports, because a tag in the legacy format may also refer to this port.
     if (other != null && other.getPort() != port.getPort() && answers(other)) {
       report(
           "another serf-handler of this node serves the peer port %s, so other nodes cannot fetch from this one. Run only one with peer.listen; a store can be followed by serf-handler agent, too"
@@ -82,14 +80,16 @@ final class PeerPortTag {
     }
   }
 
-  /** Removes the tag if it names the port of this process, which ends. */
+  /**
+   * Removes the tag at shutdown if it names this process's port.
+   */
   void withdraw() {
     if (isOwn) {
       isOwn = false;
       try {
         client.setTags(TagChange.none().delete(PeerFetcher.TAG));
       } catch (SerfException e) {
-        log.log(Level.DEBUG, cannotChange(e)); // The agent often ends first.
+        log.log(Level.DEBUG, cannotChange(e)); // The Serf agent often stops first.
       }
     }
   }

@@ -6,11 +6,8 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * The secrets of the nodes that may fetch from each other. Immutable; never printed.
- *
- * <p>A node encrypts requests with its first secret and accepts requests under each of them, so
- * that a secret can be changed without an interruption: add the new one as the last line on all
- * nodes, then move it to the first line on all nodes, then remove the old one.
+ * The shared secrets of the nodes that may fetch from each other. Immutable; never printed.
+ * <p>A node encrypts requests with its first secret and accepts requests under any of its secrets. A secret can therefore be rotated without interruption: add the new secret as the last line on all nodes, then move it to the first line on all nodes, and then remove the old one.
  */
 public final class PeerSecret {
   private static final int MIN_LENGTH = 16;
@@ -59,7 +56,9 @@ public final class PeerSecret {
     return secrets;
   }
 
-  /** Returns the whole text, which is one secret for {@link LegacyPeerFormat}. */
+  /**
+   * Returns the whole text, which {@link LegacyPeerFormat} uses as a single secret.
+   */
   public String text() {
     return text;
   }

@@ -37,7 +37,7 @@ import java.util.function.Function;
  */
 final class PeerServer implements AutoCloseable {
   /**
-   * Each can keep a reply of {@link PeerClient#MAX_REPLY_BYTES} in memory while nobody reads it.
+   * Maximum number of connections. Each can hold an unread response of {@link PeerClient#MAX_REPLY_BYTES} in memory.
    */
   private static final int MAX_CONNECTIONS = 8;
 
@@ -89,7 +89,7 @@ final class PeerServer implements AutoCloseable {
     http.route("POST", PeerClient.PATH, this::answer);
     try {
       http.start();
-      this.address = http.address(); // A closed port has none.
+      this.address = http.address(); // Saved because a closed server has no address.
     } catch (IOException e) {
       throw new PeerException(
           "cannot open the peer port %s: %s; give it an address of this machine and a free port"
@@ -98,7 +98,9 @@ final class PeerServer implements AutoCloseable {
     }
   }
 
-  /** Returns the address of the port, also after its end. */
+  /**
+   * Returns the address of the port, even after it has been closed.
+   */
   InetSocketAddress address() {
     return address;
   }
@@ -131,15 +133,16 @@ final class PeerServer implements AutoCloseable {
     }
   }
 
-  /** Writes the reply to a request. */
+  /**
+   * Writes the response to a request.
+   */
   private interface ReplyWriter {
     void write(JsonValue request, ByteArrayOutputStream out) throws InterruptedException;
   }
 
   /**
-   * Returns the reply; one at a time, because a long content takes several MiB of memory.
-   *
-   * @param error makes the reply from a problem
+   * Returns the response to a request. Requests are handled one at a time, because a large content needs several MiB of memory.
+   * @param error builds the response for an error message
    */
   private synchronized byte[] reply(
       byte[] request, ReplyWriter writer, Function<String, byte[]> error) {
@@ -203,7 +206,7 @@ final class PeerServer implements AutoCloseable {
 
   private void writeKeys(ByteArrayOutputStream out, String product, String after) {
     int count = 0;
-    // The character 0 is in no name, so this is the first name after it.
+    // No name contains the NUL character, so this starts at the first name after the given one.
     for (Map.Entry<String, KeyState> key : index.keys(product).tailMap(after + '\0').entrySet()) {
       if (count == MAX_KEYS) {
         return;
@@ -236,7 +239,7 @@ final class PeerServer implements AutoCloseable {
       if (out.size() > 0 && out.size() + size > Update.MAX_FILE_BYTES) {
         return; // The client requests the others again.
       }
-      // The index does not know yet what a command has just stored here and announced.
+      // Read from the store, because the index may not yet have what a command has just stored and announced.
       Optional<Update> newest =
           NameRules.isLegal(name) ? replica.newest(new Key(product, name)) : Optional.empty();
       if (newest.isPresent()) {

@@ -6,12 +6,11 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How the copies are kept in sync. Immutable.
- *
- * @param digestMax maximum time between two digests of a product
- * @param limits maximum sizes of messages
+ * The settings for configuration sync. Immutable.
+ * @param digestMax the maximum time between two digests of a product
+ * @param limits the maximum message sizes
  * @param secret the secret of the peer port; empty if nothing is fetched from peers
- * @param listen the address of the peer port; empty if this node does not serve others
+ * @param listen the address of the peer port; empty if this node does not serve other nodes
  */
 public record SyncSettings(
     Duration digestMax,

@@ -30,11 +30,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * What the commands of rules have to handle: the last change of each key since their last
- * successful run. {@link ManagedFiles} runs them. Thread-safe; {@link #changed} never waits.
- *
- * <p>Rules with the same command share one run. Pending changes are saved in {@code
- * pending-commands.json} and delivered after a restart.
+ * Tracks the pending changes for the {@code run} commands of rules: the last change of each key since the command's last successful run. {@link ManagedFiles} runs the commands. Thread-safe; {@link #changed} never blocks.
+ * <p>Rules with the same command share one run. Pending changes are saved in {@code pending-commands.json} and delivered after a restart.
  */
 public final class ChangeCommands implements Replica.Listener, AutoCloseable {
   /** The name of the file in {@link StateFile#FOLDER} that lists the commands that fail. */
@@ -53,13 +50,19 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
   private final StateFile pendingFile;
   private final StateFile statusFile;
 
-  /** The last reported version of each key; several threads may report the same. */
+  /**
+   * The last reported version of each key, used to ignore duplicate reports from different threads.
+   */
   private final Map<Key, Reported> reported = new ConcurrentHashMap<>();
 
-  /** A version whose members have an order, as {@link Replica.Listener#changed} gets it. */
+  /**
+   * A version and its JSON field order, as passed to {@link Replica.Listener#changed}.
+   */
   private record Reported(Version version, String order) {}
 
-  /** Creates the commands with the changes that an earlier process has left. */
+  /**
+   * Creates the commands and restores the pending changes that an earlier process left behind.
+   */
   public ChangeCommands(List<Rule> rules, FileStore store, Path confDir, System.Logger log) {
     this.confDir = confDir;
     this.pendingFile = new StateFile(store, confDir, "pending-commands.json", log);
@@ -79,7 +82,8 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
       }
     }
     commands.addAll(byProgram.values());
-    if (!commands.isEmpty()) { // Otherwise the files may be those of another process.
+    // Without commands, leave the files alone: they may belong to another process.
+    if (!commands.isEmpty()) {
       boolean unused =
           pendingFile.read(
               false,
@@ -91,18 +95,24 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
     }
   }
 
-  /** Returns the commands, each once. */
+  /**
+   * Returns the distinct commands.
+   */
   public List<FollowUp> followUps() {
     return List.copyOf(commands);
   }
 
-  /** Reports a change of a key whose members are sorted. */
+  /**
+   * Reports a change of a key whose JSON fields are sorted.
+   */
   @Override
   public void changed(Key key, Version version) {
     changed(key, version, "");
   }
 
-  /** Reports a change; those of one key in their order. */
+  /**
+   * Reports a change. Changes of the same key must be reported in order.
+   */
   @Override
   public void changed(Key key, Version version, String order) {
     Reported now = new Reported(version, order);
@@ -117,14 +127,18 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
     }
   }
 
-  /** Equal content changes nothing, so no command runs. */
+  /**
+   * Records a new version with unchanged content. No command runs.
+   */
   @Override
   public void renewed(Key key, Version version) {
     Reported before = reported.get(key);
     reported.put(key, new Reported(version, before == null ? "" : before.order));
   }
 
-  /** An application may have read the edited file, so the same version is a change again. */
+  /**
+   * Makes the next report of the same version count as a change, because an application may have read the edited file.
+   */
   @Override
   public void edited(Key key) {
     reported.remove(key);
@@ -132,7 +146,7 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
 
   @Override
   public void removed(Key key) {
-    reported.remove(key); // If the node returns to the product, its files are new.
+    reported.remove(key); // If the node rejoins the product, its files count as new.
   }
 
   /** Returns a change as the commands receive it. */
@@ -145,7 +159,9 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
         .build();
   }
 
-  /** Saves what is pending for the next process; after the end of all runs. */
+  /**
+   * Saves the pending changes for the next process. Must be called after all runs have ended.
+   */
   @Override
   public void close() {
     if (!commands.isEmpty()) {
@@ -154,7 +170,9 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
     }
   }
 
-  /** Writes which commands fail. */
+  /**
+   * Writes the list of failing commands to the status file.
+   */
   private synchronized void writeStatus() {
     List<JsonObject> failing = new ArrayList<>();
     for (RuleCommand command : commands) {
@@ -169,7 +187,9 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
     statusFile.writeStatus(JsonObject.builder().put("failing", JsonArray.of(failing)));
   }
 
-  /** Gives the changes of a rule that does not exist any more to those that match the key. */
+  /**
+   * Restores the saved changes of a rule. If the rule has been removed, each change goes to the commands that match its key.
+   */
   private void restore(String name, JsonValue changes) {
     boolean exists = commands.stream().anyMatch(command -> command.rules.containsKey(name));
     for (JsonValue change : changes.asArray()) {
@@ -199,8 +219,7 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
   }
 
   /**
-   * Returns a listener that runs the commands once for each change, one after the other, for a
-   * process that ends soon.
+   * Returns a listener for a short-lived process, which runs the commands sequentially, once for each change.
    */
   public static Replica.Listener runOnce(List<Rule> rules, Path confDir, System.Logger log) {
     return new Replica.Listener() {
@@ -265,7 +284,9 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
     return new Key(change.required("product").asText(), change.required("key").asText());
   }
 
-  /** The command of one rule, or of several rules with the same one. */
+  /**
+   * The command of one rule, or of several rules that share the same command.
+   */
   private final class RuleCommand implements FollowUp {
     /** The rules by their unique names. */
     private final Map<String, Rule> rules = new LinkedHashMap<>();
@@ -286,7 +307,7 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
 
     synchronized void add(JsonObject change) {
       Key key = key(change);
-      pending.remove(key); // So that it becomes the newest.
+      pending.remove(key); // Remove the key first, so that it becomes the newest entry.
       pending.put(key, change);
       if (pending.size() > MAX_KEYS) {
         Iterator<Key> oldest = pending.keySet().iterator();
@@ -369,7 +390,9 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
       save();
     }
 
-    /** Forgets the changes that a run has received; later ones of the same keys stay. */
+    /**
+     * Discards the changes that a run has handled. Later changes of the same keys are kept.
+     */
     private synchronized void forget(Changes handled) {
       if (!handled.isEmpty()) {
         JsonValue.parse(handled.input())

@@ -7,8 +7,7 @@ import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.config.metadata.SharedMetadata;
 
 /**
- * A pattern {@code PRODUCT/KEY} for configuration; {@code *} in either part stands for any
- * characters, or none. Immutable.
+ * A pattern {@code PRODUCT/KEY} that selects configuration keys. In either part, {@code *} matches any sequence of characters, including an empty one. Immutable.
  */
 public record KeyPattern(String product, String key) {
 
@@ -47,8 +46,7 @@ public record KeyPattern(String product, String key) {
   }
 
   /**
-   * Returns whether the pattern matches a key. Stars alone do not mean the metadata of single
-   * instances, which change with each of them.
+   * Returns whether the pattern matches a key. Wildcards alone do not match per-instance metadata keys, which change with every instance.
    */
   public boolean matches(Key other) {
     return matchesName(product, other.product())
@@ -61,7 +59,9 @@ public record KeyPattern(String product, String key) {
     return matchesName(product, other);
   }
 
-  /** Takes at most the product of both lengths: it only goes back to the last star. */
+  /**
+   * Matches a name against a wildcard pattern. It backtracks only to the last star, so the time is at most proportional to the product of both lengths.
+   */
   private static boolean matchesName(String pattern, String name) {
     int at = 0;
     int star = -1;

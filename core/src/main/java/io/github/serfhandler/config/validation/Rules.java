@@ -20,12 +20,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Decides whether a content is accepted. All matching rules apply in their order, each with its
- * schema first and its check second; the first rejection decides. Thread-safe.
- *
- * <p>A check gets the future file on standard input, and in a temporary file if an argument is
- * {@link Program#FILE}. A reason for a rejection never contains configuration, since it goes to the
- * log and to the sender.
+ * Validates configuration content against rules. All matching rules apply in order, each with its schema first and its check second, and the first rejection is final. Thread-safe.
+ * <p>A check receives the proposed file on standard input, and also in a temporary file if an argument is {@link Program#FILE}. A rejection reason never contains configuration values, since it goes to the log and to the sender.
  */
 public final class Rules implements UpdateValidator {
   private final List<Rule> rules;
@@ -51,15 +47,16 @@ public final class Rules implements UpdateValidator {
     this.forAuthor = forAuthor;
   }
 
-  /** Returns the same rules with reasons that name members of the content, for its author alone. */
+  /**
+   * Returns a copy whose rejection reasons name JSON fields of the content. Those reasons must only be shown to the content's author.
+   */
   public Rules forAuthor() {
     return new Rules(rules, folder, log, /* forAuthor= */ true);
   }
 
   /**
-   * Compiles all schemas; for a resident process, at its start.
-   *
-   * @throws SchemaException if one cannot be used
+   * Compiles all schemas. The daemon calls this at startup.
+   * @throws SchemaException if a schema cannot be used
    */
   public void prepare() {
     for (Rule rule : rules) {
@@ -69,7 +66,9 @@ public final class Rules implements UpdateValidator {
     }
   }
 
-  /** Deletions are always accepted. After an interrupt, a running check has ended. */
+  /**
+   * Returns why the rules reject an update. Deletions are always accepted. If the thread is interrupted, a running check is terminated.
+   */
   @Override
   public Optional<String> rejection(Update update) throws InterruptedException {
     if (update.isDeletion()) {
@@ -89,7 +88,7 @@ public final class Rules implements UpdateValidator {
       }
       return Optional.empty();
     } catch (OutOfMemoryError | StackOverflowError e) {
-      // Only this content is lost. If memory is short everywhere, the next allocation fails.
+      // Only this content is rejected. If memory is short in general, the next allocation fails too.
       return Optional.of("this node has too little memory to check it");
     }
   }
@@ -107,8 +106,7 @@ public final class Rules implements UpdateValidator {
   }
 
   /**
-   * The first matching rule that says it decides. What serf-handler publishes about services is not
-   * held up: no application reads it.
+   * Returns the {@code rolling} value of the first matching rule that has one. Service metadata that serf-handler publishes never needs a rolling update, because no application reads it.
    */
   @Override
   public boolean requiresTurns(Key key) {
@@ -151,7 +149,7 @@ public final class Rules implements UpdateValidator {
     if (!Program.takesFile(program.argv())) {
       result = runner.run(program, bytes);
     } else {
-      // Created only here: `event` starts faster without it.
+      // Created only when needed, because the event command starts faster without it.
       FileStore store = new FileStore(Clock.systemUTC(), text -> log.log(Level.WARNING, text));
       try (StagedFile file = store.temporary(folder.resolve("check.json"), bytes)) {
         result = runner.run(program.withFile(file.path()), bytes);

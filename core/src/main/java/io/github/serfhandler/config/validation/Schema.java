@@ -29,7 +29,9 @@ public final class Schema {
   private final Path file;
   private final JsonValue value;
 
-  /** Why there is no schema in the file; null if there is one. */
+  /**
+   * Why the file has no usable schema; null if it has one.
+   */
   private final @Nullable SchemaException problem;
 
   private @Nullable SchemaValidator validator;
@@ -64,12 +66,13 @@ public final class Schema {
       throw new SchemaException(file, problem, null);
     }
     if (!text.contains("\"$id\"")) {
-      rejectReferences(file, value); // With an $id, the target may be another part of the file.
+      // Skipped if there is an $id, because a reference may then point to another part of the same file.
+      rejectReferences(file, value);
     }
     return new Schema(file, value, /* problem= */ null);
   }
 
-  // Without lambdas: the first one costs milliseconds in a process that Serf starts for an event.
+  // No lambdas here: the first one costs milliseconds in a process that Serf starts for an event.
   private static void rejectReferences(Path file, JsonValue value) {
     if (value instanceof JsonArray array) {
       for (JsonValue element : array) {
@@ -98,32 +101,29 @@ public final class Schema {
     }
   }
 
-  /** Returns why {@link #unusable} was called; empty if it was not. */
+  /**
+   * Returns the problem of an {@link #unusable} schema; empty for any other schema.
+   */
   public Optional<String> problem() {
     return problem == null ? Optional.empty() : Optional.of(String.valueOf(problem.getMessage()));
   }
 
-  /** Returns the file. */
   public Path file() {
     return file;
   }
 
   /**
-   * Loads the library and compiles the schema; otherwise the first content does.
-   *
-   * @throws SchemaException if this is not a schema
+   * Loads the library and compiles the schema now rather than on the first validation.
+   * @throws SchemaException if the file is not a valid schema
    */
   public void prepare() {
     SchemaValidator unused = validator();
   }
 
   /**
-   * Returns why a content is invalid, in one line of at most 200 characters: up to three places,
-   * and what the schema wants there, {@code /port must be a number, not a text; / needs host}. It
-   * contains no values. Empty if the content is valid.
-   *
-   * @param forAuthor whether names of the content are shown that the schema does not have
-   * @throws SchemaException if this is not a schema
+   * Returns why a content is invalid; empty if it is valid. The result is one line of at most 200 characters with up to three locations and what the schema requires there, such as {@code /port must be a number, not a text; / needs host}. It contains no values.
+   * @param forAuthor whether to show field names from the content that do not appear in the schema
+   * @throws SchemaException if the file is not a valid schema
    * @throws InterruptedException if the thread was interrupted
    */
   public Optional<String> violation(JsonObject content, boolean forAuthor)

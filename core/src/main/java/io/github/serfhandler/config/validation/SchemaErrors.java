@@ -16,15 +16,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes in one line what is wrong with a content, and what its schema wants there: {@code /rate
- * must be a number, not a string}. Immutable.
+ * Formats JSON Schema validation errors as one line that says what is wrong and what the schema requires: {@code /rate must be a number, not a string}. Immutable.
  */
 final class SchemaErrors {
   private static final int MAX_PLACES = 3;
   private static final int MAX_LENGTH = 200;
   private static final int MAX_WANTED = 80;
 
-  /** Keywords whose errors only repeat that something below them is wrong. */
+  /**
+   * Keywords whose errors only repeat that a subschema failed.
+   */
   private static final Set<String> SUMMARIES =
       Set.of(
           "allOf",
@@ -42,7 +43,9 @@ final class SchemaErrors {
           "dependentSchemas",
           "propertyNames");
 
-  /** The types of JSON Schema in the words of {@link JsonValue#kind}. */
+  /**
+   * Maps JSON Schema type names to the descriptions that {@link JsonValue#kind} uses.
+   */
   private static final Map<String, String> TYPES =
       Map.of(
           "string", "a text",
@@ -52,13 +55,19 @@ final class SchemaErrors {
           "array", "an array",
           "object", "an object");
 
-  /** The schema that the contents must match; null if the content is itself a schema. */
+  /**
+   * The schema that documents must match; null if the validated document is itself a schema.
+   */
   private final @Nullable JsonValue schema;
 
-  /** The names that are shown; null for all. */
+  /**
+   * The field names that may appear in messages; null if all may.
+   */
   private final @Nullable Set<String> names;
 
-  /** What the library calls the schema. */
+  /**
+   * The URI under which the library registered the schema.
+   */
   private final String uri;
 
   private SchemaErrors(@Nullable JsonValue schema, @Nullable Set<String> names, String uri) {
@@ -67,19 +76,25 @@ final class SchemaErrors {
     this.uri = uri;
   }
 
-  /** Describes what is wrong with a schema. */
+  /**
+   * Returns a formatter for errors found in a schema itself.
+   */
   static SchemaErrors ofSchemas() {
     return new SchemaErrors(null, null, "");
   }
 
-  /** Shows only the names and texts of a schema. Others in a content may be secret. */
+  /**
+   * Returns a formatter that reveals only field names that occur in the schema, as names or strings. Other field names in a document may be secret.
+   */
   static SchemaErrors naming(JsonValue schema, URI uri) {
     Set<String> names = new HashSet<>();
     collectNames(schema, names);
     return new SchemaErrors(schema, names, uri.toString());
   }
 
-  /** Shows all names, for the author of a content. */
+  /**
+   * Returns a formatter that reveals all field names, for the author of the document.
+   */
   SchemaErrors forAuthor() {
     return new SchemaErrors(schema, null, uri);
   }
@@ -95,7 +110,9 @@ final class SchemaErrors {
     }
   }
 
-  /** Returns the names of missing members, which the schema has; empty for all other keywords. */
+  /**
+   * Returns the names of the missing fields for a {@code required} or {@code dependentRequired} error, and an empty string for other keywords. These names come from the schema.
+   */
   static String missingNames(String key, Object... arguments) {
     boolean required = key.startsWith("required") || key.startsWith("dependentRequired");
     return required && arguments.length > 0 && arguments[0] instanceof Collection<?> missing
@@ -103,7 +120,6 @@ final class SchemaErrors {
         : "";
   }
 
-  /** Describes errors in one line. */
   String line(List<Error> errors, JsonValue content) {
     Set<String> places = new LinkedHashSet<>();
     for (Error error : errors) {
@@ -165,13 +181,17 @@ final class SchemaErrors {
     return value == null ? "that" : value.kind();
   }
 
-  /** The schema {@code false} has no keyword. */
+  /**
+   * Returns the violated keyword; empty for the schema {@code false}, which has none.
+   */
   private static String keyword(Error error) {
     @Nullable String keyword = error.getKeyword();
     return keyword == null ? "" : keyword;
   }
 
-  /** Returns the members that the schema knows in the place of one that is not allowed. */
+  /**
+   * Returns a message suffix that lists the fields the schema defines where an additional field was rejected; empty if there are none.
+   */
   private String allowed(Error error) {
     return child(part(error, "/additionalProperties"), "properties") instanceof JsonObject known
         ? "; the schema knows "
@@ -181,10 +201,9 @@ final class SchemaErrors {
   }
 
   /**
-   * Returns the violated part of the schema, or what is around it.
-   *
-   * @param end what follows the part at the end of its pointer
-   * @return null if there is none, or it has an address of its own
+   * Returns the subschema that an error refers to, or one that encloses it.
+   * @param end the suffix to remove from the error's schema location in order to reach the enclosing subschema
+   * @return null if there is no such subschema, or if it has its own URI
    */
   private @Nullable JsonValue part(Error error, String end) {
     String location = error.getSchemaLocation();
@@ -213,7 +232,9 @@ final class SchemaErrors {
     return escaped.replace("~1", "/").replace("~0", "~");
   }
 
-  /** Returns a JSON pointer with {@code *} for names that are not shown. */
+  /**
+   * Returns a JSON pointer in which {@code *} replaces the field names that must not be revealed.
+   */
   String place(String pointer, JsonValue content) {
     StringBuilder out = new StringBuilder();
     @Nullable JsonValue at = content;

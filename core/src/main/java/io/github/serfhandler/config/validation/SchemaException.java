@@ -14,7 +14,9 @@ public final class SchemaException extends RuntimeException {
     super("schema " + file + ": " + problem, cause);
   }
 
-  /** Creates one that says the same as an earlier one. */
+  /**
+   * Creates an exception with the message of an earlier one, which becomes its cause.
+   */
   SchemaException(SchemaException earlier) {
     super(earlier.getMessage(), earlier);
   }

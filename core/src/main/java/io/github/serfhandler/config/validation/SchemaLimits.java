@@ -19,19 +19,25 @@ import org.jspecify.annotations.Nullable;
  * Confined to one validation at a time.
  */
 final class SchemaLimits {
-  /** With a content of 1 MiB this fits into the default heap of 64 MB. */
+  /**
+   * The memory limit of one validation. Together with a document of 1 MiB, it fits into the default heap of 64 MB.
+   */
   private static final long MAX_BYTES = 16 << 20;
 
   private static final long RESULT_BYTES = 300;
   private static final long LEVEL_BYTES = 30;
   private static final int CHECK_INTERVAL = 1024;
 
-  /** The library keeps errors and annotations without a limit, and shows neither number. */
+  /**
+   * The library collects errors and annotations without a limit and exposes neither count, so they are read by reflection.
+   */
   private static final Field ERRORS = field("errors");
 
   private static final Field ANNOTATIONS = field("annotations");
 
-  /** Null until a validation has begun: the operator's schema itself is not limited. */
+  /**
+   * Null until the first validation starts, so that no limits apply to compiling the operator's schema.
+   */
   private @Nullable CpuTimeLimit time;
 
   private long begin;
@@ -57,7 +63,9 @@ final class SchemaLimits {
     steps = 0;
   }
 
-  /** Counts memory that is in use until the end of the validation. */
+  /**
+   * Accounts for bytes that stay allocated until the validation ends.
+   */
   void use(long count) {
     bytes += count;
     if (time != null && bytes > MAX_BYTES) {
@@ -65,7 +73,9 @@ final class SchemaLimits {
     }
   }
 
-  /** Checks the time now and then. */
+  /**
+   * Counts one unit of work, and periodically checks for a timeout or an interrupt.
+   */
   void step() {
     if (++steps % CHECK_INTERVAL == 0 && time != null) {
       if (time.isReachedAfter(System.nanoTime() - begin)) {
@@ -90,7 +100,9 @@ final class SchemaLimits {
     }
   }
 
-  /** Returns the library's evaluator of a keyword within these limits. */
+  /**
+   * Returns the library's evaluator for a keyword, wrapped so that it enforces these limits.
+   */
   Optional<Evaluator> evaluator(SchemaParsingContext context, String keyword, JsonNode node) {
     List<Pattern> patterns = new ArrayList<>();
     if (keyword.equals("pattern") && node.isString()) {
@@ -106,9 +118,7 @@ final class SchemaLimits {
   }
 
   /**
-   * A keyword of the library within the limits. Java's regular expressions can take exponential
-   * time and ignore interrupts, so each one is tried with a text that checks the time, before the
-   * library matches it again.
+   * Wraps a keyword evaluator of the library and enforces the limits. Java's regular expressions can take exponential time and ignore interrupts, so each pattern is first run on a {@code CharSequence} that checks the time limit, before the library matches it again.
    */
   private record LimitedEvaluator(Evaluator evaluator, List<Pattern> patterns, SchemaLimits limits)
       implements Evaluator {
@@ -160,7 +170,9 @@ final class SchemaLimits {
     }
   }
 
-  /** A validation exceeds a limit; without a reason, its thread was interrupted. */
+  /**
+   * Thrown when a validation exceeds a limit. An empty reason means that the thread was interrupted.
+   */
   static final class LimitException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -17,7 +17,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A JSON value for the schema library. Numbers are exact, up to an exponent of 10,000. */
+/**
+ * Adapts a JSON value to the node interface of the schema library. Numbers are exact, up to an exponent of 10,000.
+ */
 final class SchemaNode extends AbstractJsonNode<JsonValue> {
   static final JsonNodeFactory FACTORY = new Factory();
 
@@ -91,7 +93,9 @@ final class SchemaNode extends AbstractJsonNode<JsonValue> {
     return members;
   }
 
-  /** Passes on our nodes; only the draft itself is parsed from a text. */
+  /**
+   * Passes existing nodes through. Only the meta-schema of the JSON Schema draft is parsed from text.
+   */
   private static final class Factory implements JsonNodeFactory {
     @Override
     public JsonNode wrap(Object node) {

@@ -14,8 +14,7 @@ import java.util.Optional;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * Validates contents with the schema library, within limits on time and memory. Thread-safe: there
- * is one validation at a time in the process, since each may need much memory.
+ * Validates JSON documents with the schema library, within limits on time and memory. Thread-safe: the process runs one validation at a time, because each may need a lot of memory.
  */
 final class SchemaValidator {
   private static final Object LOCK = new Object();
@@ -35,8 +34,7 @@ final class SchemaValidator {
 
   /**
    * Compiles a schema.
-   *
-   * @throws SchemaException if it is not a schema
+   * @throws SchemaException if it is not a valid JSON Schema
    */
   static SchemaValidator compile(Path file, JsonValue schema) {
     SchemaLimits limits = new SchemaLimits();

@@ -1,6 +1,5 @@
 /**
- * Validates configuration by a JSON Schema or a program before it is stored, and runs commands
- * after it has changed.
+ * Validates configuration with a JSON Schema or an external program before it is stored, and runs commands after it has changed.
  */
 @NullMarked
 package io.github.serfhandler.config.validation;

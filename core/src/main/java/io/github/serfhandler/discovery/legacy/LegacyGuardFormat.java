@@ -22,9 +22,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads the first format of {@link GuardStateFile}, of commit 67d2ff01. Addresses are hexadecimal.
- * Special characters in a node's name are escaped as in JSON:
- *
+ * Reads version 1 of the {@link GuardStateFile} format, written by commit 67d2ff01. Addresses are hexadecimal, and special characters in node names are escaped as in JSON:
  * <pre>
  * serf-handler-guard 1
  * service  shop  web
@@ -48,7 +46,7 @@ public final class LegacyGuardFormat {
   public static GuardState parse(String text) {
     SortedMap<String, SortedMap<String, List<Instance>>> alive = new TreeMap<>();
     List<Loss> losses = new ArrayList<>();
-    Map<String, Integer> sizes = new HashMap<>(); // With the lost instances.
+    Map<String, Integer> sizes = new HashMap<>(); // Instances per service, including lost ones.
     Wave wave = GuardState.EMPTY.wave();
     String product = "";
     String service = "";

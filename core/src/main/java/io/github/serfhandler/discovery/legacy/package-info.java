@@ -1,4 +1,6 @@
-/** Readers for the files of discovery in the formats of older releases. */
+/**
+ * Readers for discovery state files in the formats of older releases.
+ */
 @NullMarked
 package io.github.serfhandler.discovery.legacy;
 

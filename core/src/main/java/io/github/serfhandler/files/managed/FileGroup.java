@@ -29,35 +29,33 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything with the same command: files whose reload it is, and rules whose {@code run} it is; or
- * one file without a command. Confined to the thread that runs {@link #step}, except where noted.
- *
- * <p>Changes wait as the files want. Then each {@link GroupFile file} is rendered, checked and
- * replaced, running programs are {@link LiveProgram updated}, and the {@link GroupCommand command}
- * runs. What fails is repeated after 1 s, 2 s and so on, up to 1 min, and with the next change.
+ * The files and rules that share one command, as a file's reload or a rule's {@code run}; or a single file without a command. Confined to the thread that runs {@link #step}, except where noted.
+ * <p>Changes are debounced as the files specify. Then each {@link GroupFile file} is rendered, checked and replaced, running programs are {@link LiveProgram updated}, and the {@link GroupCommand command} runs. A failure is retried with exponential backoff from 1 s to 1 min, and on the next change.
  */
 final class FileGroup {
-  /** For files; {@link GroupCommand} has the one for commands. */
+  /**
+   * The maximum retry delay for files. {@link GroupCommand} has its own for commands.
+   */
   private static final Duration MAX_RETRY = Duration.ofMinutes(1);
 
-  /** How long a pass waits for files without programs; a slower one is not waited for again. */
+  /**
+   * How long a discovery pass waits for files that involve no external program. A file that takes longer is not waited for until an update is fast again.
+   */
   static final Duration PATIENCE = Duration.ofMillis(300);
 
   /**
-   * Cheaper than a new buffer. If the others hang, only the first one waits: its own then serves.
+   * How long to wait for a pooled buffer, which is cheaper than allocating one. If the groups that hold the buffers hang, only the first waiter is delayed, because it adds its new buffer to the pool.
    */
   private static final Duration BUFFER_WAIT = Duration.ofMillis(200);
 
   /**
-   * What groups need from outside. Immutable.
-   *
-   * @param ownFolder the folder for files of serf-handler itself
+   * The dependencies that all groups share. Immutable.
+   * @param ownFolder the state directory of serf-handler
    * @param nanos a clock like {@link System#nanoTime}
-   * @param log receives each change of state once
-   * @param once whether there is only one step, and the next process retries what failed
-   * @param buffers those that no group uses now: with ten thousand instances, one for each would
-   *     fill the memory
-   * @param groups all groups, to which the caller adds each one
+   * @param log receives one message per state change
+   * @param once whether this process runs only one step and leaves retries to the next process
+   * @param buffers the pool of idle render buffers; with ten thousand instances, one buffer per group would exhaust the heap
+   * @param groups the registry of all groups; the caller adds each group to it
    */
   record Context(
       FileStore store,
@@ -68,7 +66,9 @@ final class FileGroup {
       boolean once,
       BlockingQueue<Utf8Buffer> buffers,
       FileGroups groups) {
-    /** Returns space for two large files at a time. */
+    /**
+     * Returns a buffer pool that lets two large files be rendered at a time.
+     */
     static BlockingQueue<Utf8Buffer> twoBuffers() {
       return new ArrayBlockingQueue<>(2, false, List.of(new Utf8Buffer(), new Utf8Buffer()));
     }
@@ -89,43 +89,53 @@ final class FileGroup {
   private final @Nullable GroupCommand command;
   private final RetrySchedule updates;
 
-  /** Whether each change is written at once, without any program. */
+  /**
+   * Whether each change is written immediately, without any external program.
+   */
   private final boolean isSimple;
 
-  /** The newest snapshot, which no step may have seen yet. */
+  /**
+   * The latest snapshot, which a step may not have processed yet.
+   */
   private volatile @Nullable Snapshot offered;
 
-  /** How often the group was asked to look at its files. */
+  /**
+   * The number of times the group was asked to re-examine its files.
+   */
   private final AtomicLong requests = new AtomicLong();
 
-  /** The number of the requests that a step has seen, and their snapshot. */
+  /**
+   * The request count that the last step saw; {@link #wanted} is the corresponding snapshot.
+   */
   private long received;
 
   private @Nullable Snapshot wanted;
 
-  /** What other threads see of the last step. */
+  /**
+   * The result of the last step, published for other threads.
+   */
   private volatile Step last;
 
   /** Whether the last update took longer than {@link #PATIENCE}. */
   private volatile boolean isSlow;
 
-  /** Whether a disk did not answer at the last {@link #reportHanging}. */
+  /**
+   * Whether file I/O was hanging at the last {@link #reportHanging}.
+   */
   private volatile boolean isHanging;
 
   /**
    * The state at the end of a step.
-   *
-   * @param requests how many it has handled
-   * @param services how far the files and their programs are with its snapshot
+   * @param requests the number of requests handled
+   * @param services the progress of the files and their programs in applying the step's snapshot
    */
   private record Step(long requests, Progress services, GroupStatus status) {}
 
   /**
-   * Creates the group.
-   *
+   * Creates a group.
    * @param specs the files, all with the same reload command
-   * @param followUp the rules with that command; null for none
-   * @param worker runs the steps, and interrupts programs when it is closed; need not be started
+   * @param followUp the rules with that command; null if there are none
+   * @param worker runs the steps, and interrupts external programs when it is closed; need not be started
    */
   FileGroup(
       List<FileSpec> specs, @Nullable FollowUp followUp, Context context, WorkerThread worker) {
@@ -159,15 +169,14 @@ final class FileGroup {
   }
 
   /**
-   * Does everything that is due.
-   *
-   * @return nanoseconds until the next step; {@link WorkerThread#NEVER} if nothing is pending
-   * @throws InterruptedException if the worker was closed; programs have ended
+   * Performs all work that is due.
+   * @return the nanoseconds until the next step; {@link WorkerThread#NEVER} if nothing is pending
+   * @throws InterruptedException if the worker was closed; external programs have then been terminated
    */
   long step() throws InterruptedException {
     try {
       receive();
-      updatePrograms(); // They need not wait for their files.
+      updatePrograms(); // Live updates need not wait for the files.
       if (updateFiles()) {
         updatePrograms();
       }
@@ -194,7 +203,8 @@ final class FileGroup {
   /** Schedules an update if the snapshot, the configuration or a file has changed. */
   @SuppressWarnings("ReferenceEquality") // See offer().
   private void receive() {
-    long count = requests.get(); // Before the snapshot, which is offered first.
+    // Read the count before the snapshot, because offer() writes them in the opposite order.
+    long count = requests.get();
     Snapshot next = offered;
     boolean isNew = count != received;
     received = count;
@@ -212,18 +222,21 @@ final class FileGroup {
     wanted = next;
   }
 
-  /** Makes the files if that is due, and returns whether it was. */
+  /**
+   * Updates the files if an update is due, and returns whether it was.
+   */
   private boolean updateFiles() throws InterruptedException {
     Snapshot snapshot = wanted;
     long begin = context.now();
     if (snapshot == null || !updates.poll(begin)) {
       return false;
     }
-    boolean borrows = !files.stream().allMatch(GroupFile::isSmall); // Then it may have to wait.
+    // Only large files use the pool, which may mean waiting.
+    boolean borrows = !files.stream().allMatch(GroupFile::isSmall);
     Utf8Buffer spare =
         borrows ? context.buffers.poll(BUFFER_WAIT.toMillis(), TimeUnit.MILLISECONDS) : null;
-    Utf8Buffer buffer = spare == null ? new Utf8Buffer() : spare; // The others may be hanging.
-    // Those that failed come last, since they may be slow.
+    // No buffer is free if other groups hang. Files that failed go last, because they may be slow.
+    Utf8Buffer buffer = spare == null ? new Utf8Buffer() : spare;
     List<GroupFile> order = new ArrayList<>(files);
     order.sort(Comparator.comparing(GroupFile::isStuck));
     for (GroupFile file : order) {
@@ -248,13 +261,16 @@ final class FileGroup {
     }
   }
 
-  /** Keeps the files current while their command runs, or hangs. */
+  /**
+   * Keeps the files up to date while the group's command is running or hanging.
+   */
   private void updateMeanwhile() throws InterruptedException {
     receive();
     if (updateFiles()) {
       last = new Step(last.requests, last.services, currentStatus());
     }
-    boolean unused = worker.interruptibly(() -> true); // Ends the command if this is closed.
+    // Throws if the worker was closed, which kills the command.
+    boolean unused = worker.interruptibly(() -> true);
   }
 
   private void reloaded(GroupCommand done) {
@@ -278,7 +294,7 @@ final class FileGroup {
         return progress;
       }
     }
-    // A program that does not run needs no reload: it reads its file when it starts.
+    // A stopped program needs no reload, because it reads its file when it starts.
     if (command == null || files.stream().allMatch(GroupFile::isStopped)) {
       return Progress.DONE;
     }
@@ -315,26 +331,34 @@ final class FileGroup {
             programs.stream().mapToLong(LiveProgram::updates).sum()));
   }
 
-  /** Returns the files that were replaced so far. */
+  /**
+   * Returns the files that have been replaced at least once.
+   */
   List<Path> updated() {
     return files.stream().filter(file -> file.updates() > 0).map(GroupFile::path).toList();
   }
 
-  // Any thread may call the rest.
+  // The remaining methods are thread-safe.
 
-  /** Receives a snapshot, the last object again if it is equal. */
+  /**
+   * Submits a snapshot. If nothing has changed, the caller must pass the same object as before.
+   */
   void offer(Snapshot snapshot) {
     offered = snapshot;
     lookAgain();
   }
 
-  /** Has the next step compare the files with the configuration. */
+  /**
+   * Makes the next step check whether the files are out of date with the configuration.
+   */
   void lookAgain() {
     requests.incrementAndGet();
     worker.signal();
   }
 
-  /** Wakes the command if it waits for a file of any group. */
+  /**
+   * Wakes this group if its command is waiting for a file of any group.
+   */
   void fileUpdated() {
     if (command != null && command.waitsForFile()) {
       worker.signal();
@@ -345,31 +369,42 @@ final class FileGroup {
     return files;
   }
 
-  /** Returns whether a file may show this key, {@code PRODUCT/KEY}. */
+  /**
+   * Returns whether any file of the group may depend on a key, given as {@code PRODUCT/KEY}.
+   */
   boolean shows(String key) {
     return files.stream().anyMatch(file -> file.shows(key));
   }
 
-  /** Returns whether its file will soon show the offered snapshot, and needs no program for it. */
+  /**
+   * Returns whether the group is about to write the latest snapshot, is fast, and needs no external program for it.
+   */
   boolean isWorthWaiting() {
     return isSimple && !isSlow && last.requests != requests.get();
   }
 
-  /** Somebody has waited in vain; nobody does until an update is quick again. */
+  /**
+   * Records that waiting for this group timed out. Callers skip the wait until an update is fast again.
+   */
   void tooSlow() {
     isSlow = true;
   }
 
-  /** Returns whether nobody can wait for its only file: no program needs it, and it has failed. */
+  /**
+   * Returns whether the group's single file has failed and involves no external program, so that there is no point in waiting for it.
+   */
   private boolean isBroken() {
     return isSimple && files.get(0).isStuck();
   }
 
-  /** Returns how far the files and their programs are with the services of the last snapshot. */
+  /**
+   * Returns the progress of the files and their programs in applying the services of the latest snapshot.
+   */
   Progress progress() {
     if (files.stream().noneMatch(GroupFile::showsServices)
         || (command != null && command.isAwaitingDrain())) {
-      return Progress.DONE; // Its command may restart a service, which waits until no node uses it.
+      // Waiting would deadlock: the command may be restarting a service, which waits until every node has taken it out of rotation.
+      return Progress.DONE;
     }
     Step step = last;
     return step.requests == requests.get() || isBroken()
@@ -377,7 +412,9 @@ final class FileGroup {
         : Progress.underWay("updating " + this);
   }
 
-  /** Returns how far the effects of the last change of a key are. */
+  /**
+   * Returns the progress in applying the latest change of a key.
+   */
   Progress progress(String key) {
     Progress all = Progress.DONE;
     for (GroupFile file : files) {
@@ -388,12 +425,16 @@ final class FileGroup {
     return command == null ? all : all.and(command.progress(key, shows(key)));
   }
 
-  /** Returns whether no command runs, except one that failed before or exceeds its timeout. */
+  /**
+   * Returns whether no command is running, ignoring a command that failed last time or has exceeded its timeout.
+   */
   boolean isIdle() {
     return command == null || command.isIdle();
   }
 
-  /** Warns once if a disk or a network share does not answer. One thread at a time calls this. */
+  /**
+   * Logs one warning when a disk or network share stops responding. Only one thread at a time may call this.
+   */
   void reportHanging() {
     boolean hangs = files.stream().anyMatch(GroupFile::isHanging);
     if (hangs && !isHanging) {
@@ -410,12 +451,16 @@ final class FileGroup {
     return isHanging ? last.status.hanging() : last.status;
   }
 
-  /** Returns what still has to run at the end of this process; empty for nothing. */
+  /**
+   * Describes the command that would still be pending if this process exited; empty if there is none.
+   */
   String left() {
     return command != null && command.isLeft() ? command.toString() : "";
   }
 
-  /** Returns the names of the files, or what the rules follow. */
+  /**
+   * Returns the names of the files or, if there are none, a description of the rules' command.
+   */
   @Override
   public String toString() {
     return files.isEmpty()

@@ -12,34 +12,46 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All groups of a process: what the commands of one must know of the files of others. Thread-safe.
+ * The registry of all file groups in a process. It coordinates the command of one group with the files of the others. Thread-safe.
  */
 final class FileGroups {
-  /** Longer than the plain files take, except on a disk that does not answer. */
+  /**
+   * The longest time that commands wait for the plain files. Writing those takes less unless the disk hangs.
+   */
   private static final long MAX_HOLD = Duration.ofSeconds(5).toNanos();
 
   private final List<FileGroup> all = new CopyOnWriteArrayList<>();
 
-  /** The configuration that the nodes get one after the other. */
+  /**
+   * The keys that are being distributed by a rolling update.
+   */
   private final Set<String> inTurns = ConcurrentHashMap.newKeySet();
 
   /** See {@link ManagedFiles#start}; null while nobody knows. */
   private volatile @Nullable LongSupplier drainedAt;
 
-  /** Until when commands wait for the plain files; null if they do not. */
+  /**
+   * The deadline until which commands wait for the plain files; null if they are not waiting.
+   */
   private volatile @Nullable Long heldUntil;
 
   private volatile boolean isFinishing;
 
-  /** How many steps all groups have done. */
+  /**
+   * The total number of steps that all groups have completed.
+   */
   private final AtomicLong steps = new AtomicLong();
 
-  /** Lets no command run before {@link #release}: it may read the plain files. */
+  /**
+   * Holds back all commands until {@link #release}, because they may read the plain files.
+   */
   void hold() {
     heldUntil = System.nanoTime() + MAX_HOLD;
   }
 
-  /** Lets commands run. */
+  /**
+   * Ends a {@link #hold}.
+   */
   void release() {
     if (heldUntil != null) {
       heldUntil = null;
@@ -47,7 +59,6 @@ final class FileGroups {
     }
   }
 
-  /** Returns whether commands have to wait. */
   boolean areHeld() {
     Long end = heldUntil;
     return end != null && System.nanoTime() - end < 0;
@@ -57,7 +68,9 @@ final class FileGroups {
     drainedAt = time;
   }
 
-  /** Returns whether a service of this node was drained or brought back since then. */
+  /**
+   * Returns whether a local service was drained or put back in rotation after the given time.
+   */
   boolean hasDrainedSince(long time) {
     LongSupplier known = drainedAt;
     return known != null && known.getAsLong() - time > 0;
@@ -71,7 +84,9 @@ final class FileGroups {
     return all;
   }
 
-  /** Starts no more commands that only rules need. */
+  /**
+   * Stops starting commands that only rules have requested. Reloads of files still run.
+   */
   void finish() {
     isFinishing = true;
   }
@@ -80,19 +95,25 @@ final class FileGroups {
     return isFinishing;
   }
 
-  /** Returns the files that may show one of these keys, {@code PRODUCT/KEY}. */
+  /**
+   * Returns the files that may depend on any of the keys, given as {@code PRODUCT/KEY}.
+   */
   private Stream<GroupFile> files(Set<String> keys) {
     return all.stream()
         .flatMap(group -> group.files().stream())
         .filter(file -> keys.stream().anyMatch(file::shows));
   }
 
-  /** Returns whether a file that shows one of these keys is being made, or will be soon. */
+  /**
+   * Returns whether a file that depends on any of the keys is being updated or is about to be.
+   */
   boolean areBeingMade(Set<String> keys) {
     return files(keys).anyMatch(GroupFile::isBeingMade);
   }
 
-  /** Returns those of the keys whose present values some file does not show. */
+  /**
+   * Returns those keys whose current value has not yet reached every file that depends on them.
+   */
   Set<String> outdated(Set<String> keys) {
     List<GroupFile> old = files(keys).filter(GroupFile::showsOldValues).toList();
     return keys.stream()
@@ -100,30 +121,37 @@ final class FileGroups {
         .collect(Collectors.toSet());
   }
 
-  /** See {@link ManagedFiles#takesTurns}. */
+  /**
+   * Records whether a key is being distributed by a rolling update; see {@link ManagedFiles#takesTurns}.
+   */
   void takesTurns(String key, boolean takes) {
     boolean unused = takes ? inTurns.add(key) : inTurns.remove(key);
   }
 
-  /** Returns whether the nodes get one of these keys one after the other. */
+  /**
+   * Returns whether any of the keys is being distributed by a rolling update.
+   */
   boolean takeTurns(Set<String> keys) {
     return keys.stream().anyMatch(inTurns::contains);
   }
 
-  /** Wakes the commands that wait for a file, after one was updated. */
+  /**
+   * Wakes the commands that are waiting for a file. Called after a file was updated.
+   */
   void updated() {
     all.forEach(FileGroup::fileUpdated);
   }
 
-  /** Wakes those who wait, after a group has done something. */
+  /**
+   * Wakes waiting threads. Called after each step of a group.
+   */
   synchronized void stepped() {
     steps.incrementAndGet();
     notifyAll();
   }
 
   /**
-   * Waits until the files without programs show the offered snapshot, so that a handler which runs
-   * next finds them as they should be. Not for those that were too slow the last time.
+   * Waits until the files that involve no external program reflect the latest snapshot, so that a handler that runs next finds them up to date. Groups that were too slow last time are skipped.
    */
   void awaitSimpleFiles() throws InterruptedException {
     long end = System.nanoTime() + FileGroup.PATIENCE.toNanos();
@@ -137,20 +165,25 @@ final class FileGroups {
     }
   }
 
-  /** Waits until all effects of the last change of a key are done, at most so long. */
+  /**
+   * Waits until the latest change of a key has been fully applied or the timeout expires, and returns the progress.
+   */
   Progress await(String key, Duration timeout) throws InterruptedException {
     long end = System.nanoTime() + timeout.toNanos();
     while (true) {
       long seen = steps.get();
-      Progress progress = progress(key); // Without the lock: it may wait for a disk.
+      // Called without the lock, because it may block on disk I/O.
+      Progress progress = progress(key);
       if (progress.isDone() || !awaitStep(seen, end)) {
         return progress;
       }
     }
   }
 
-  /** Waits for a step after those that were seen; returns false if the end has passed already. */
-  @SuppressWarnings("WaitNotInLoop") // The callers have the loop.
+  /**
+   * Waits until the step count exceeds {@code seen}, at most until the deadline. Returns false if the deadline had already passed.
+   */
+  @SuppressWarnings("WaitNotInLoop") // The callers loop.
   private synchronized boolean awaitStep(long seen, long end) throws InterruptedException {
     long left = end - System.nanoTime();
     if (left > 0 && steps.get() == seen) {
@@ -159,7 +192,9 @@ final class FileGroups {
     return left > 0;
   }
 
-  /** Returns how far the effects of the last change of a key are. */
+  /**
+   * Returns the progress of all groups in applying the latest change of a key.
+   */
   Progress progress(String key) {
     return all.stream().map(group -> group.progress(key)).reduce(Progress.DONE, Progress::and);
   }

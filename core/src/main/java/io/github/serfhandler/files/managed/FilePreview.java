@@ -14,12 +14,11 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * A file as it is and as an update would make it. Immutable.
- *
- * @param before its bytes; empty if it does not exist
- * @param after its bytes after an update
- * @param accessChanges whether it would get another mode or owner
- * @param obsolete why it would be removed; empty if it would not
+ * The result of a dry run for one file: its current content and the content after an update. Immutable.
+ * @param before the current content; empty if the file does not exist
+ * @param after the content after an update
+ * @param accessChanges whether the mode or owner would change
+ * @param obsolete why the file would be removed; empty if it would be kept
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record FilePreview(

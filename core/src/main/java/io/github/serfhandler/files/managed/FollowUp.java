@@ -6,23 +6,19 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A command that follows changes of the configuration, whether they change a file or not: the
- * {@code run} of rules. {@link ManagedFiles} runs it. Thread-safe.
+ * The {@code run} command of rules, which is triggered by configuration changes whether or not they affect a file. {@link ManagedFiles} runs it. Thread-safe.
  */
 public interface FollowUp {
   /**
-   * What a run has to handle. Immutable.
-   *
+   * The configuration changes that one run has to handle. Immutable.
    * @param keys the changed keys, as {@code PRODUCT/KEY}
-   * @param variables the environment of the command
-   * @param input what it reads from standard input
+   * @param variables environment variables for the command
+   * @param input the command's standard input
    */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
   record Changes(Set<String> keys, Map<String, String> variables, byte[] input) {
-    /** Nothing has changed. */
     public static final Changes NONE = new Changes(Set.of(), Map.of(), new byte[0]);
 
-    /** Returns whether nothing has changed. */
     public boolean isEmpty() {
       return keys.isEmpty();
     }
@@ -31,36 +27,49 @@ public interface FollowUp {
   /** Returns the command. */
   Program program();
 
-  /** Returns how long nothing must change before it runs; it waits at most ten times as long. */
+  /**
+   * Returns the quiet period: the command runs once nothing has changed for this long, or at the latest after ten times as long.
+   */
   Duration quiet();
 
-  /** Returns the time over which the nodes distribute their runs; zero to run at once. */
+  /**
+   * Returns the period over which the nodes stagger their runs; zero to run immediately.
+   */
   Duration spread();
 
-  /** Returns whether the log may show what it prints when it fails. */
+  /**
+   * Returns whether the command's output may be logged when it fails.
+   */
   boolean logsOutput();
 
-  /** Calls this after each change from now on; it does not wait. */
+  /**
+   * Registers a callback that is invoked after each later change. The callback must not block.
+   */
   void onChange(Runnable signal);
 
   /** Returns the keys that no successful run has handled, as {@code PRODUCT/KEY}. */
   Set<String> pendingKeys();
 
-  /** Returns what the next run has to handle, and saves it in case this process ends. */
+  /**
+   * Returns the changes that the next run has to handle, and persists them in case this process exits.
+   */
   Changes pending();
 
-  /** Returns these changes without those of some keys, {@code PRODUCT/KEY}. */
+  /**
+   * Returns the given changes without those of the given keys, which have the form {@code PRODUCT/KEY}.
+   */
   Changes without(Set<String> keys, Changes all);
 
   /**
-   * Receives the end of a run.
-   *
-   * @param handled the result of {@link #pending} that it was for
-   * @param failure why it failed; empty if it succeeded
+   * Records the end of a run.
+   * @param handled the result of {@link #pending} that the run processed
+   * @param failure why the run failed; empty if it succeeded
    */
   void ended(Changes handled, String failure);
 
-  /** Returns what it follows, for messages: {@code shop/*}. */
+  /**
+   * Returns the watched keys for use in messages, for example {@code shop/*}.
+   */
   @Override
   String toString();
 }

@@ -30,33 +30,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When the command of a {@link FileGroup} runs: the reload of its files, the {@code run} of rules,
- * or both if they are the same command. Confined to the thread of the group, except where noted.
- *
- * <table>
- *   <caption>The rules for every command</caption>
- *   <tr><td>changes follow each other</td><td>they are joined to one run; a restart has a distance
- *       to the last one</td></tr>
- *   <tr><td>a file is made of the same configuration</td><td>it is made before the command
- *       runs</td></tr>
- *   <tr><td>that file cannot be made</td><td>rules are not told of this configuration until it can,
- *       but of all other; the reload of another file does not wait, since it may bring new members,
- *       too</td></tr>
- *   <tr><td>it has a {@code spread}</td><td>it waits for the {@link TimeSlot} of this node,
- *       unless the nodes get the change one after the other</td></tr>
- *   <tr><td>a file changes while it runs</td><td>the file is replaced at once, and it runs
- *       again</td></tr>
- *   <tr><td>it fails</td><td>one warning; it runs again after 1 s, 2 s, up to 1 min, and with the
- *       next change</td></tr>
- *   <tr><td>it exceeds its timeout</td><td>a line in the log; it goes on, but new settings do not
- *       wait for it any more</td></tr>
- *   <tr><td>it exceeds that by {@link #GRACE}</td><td>it is ended, and has failed</td></tr>
- *   <tr><td>this process ends before it has succeeded</td><td>it runs at the next start</td></tr>
- * </table>
- *
- * <p>A command may restart an application and wait until that is healthy. To end and repeat it
- * would stop the application again and again. So the timeout decides how long others wait for the
- * command, and not how long it may run.
+ * Schedules and runs the command of a {@link FileGroup}: the reload of its files, the {@code run} command of rules, or both if they are the same command. Confined to the group's thread, except where noted.
+ * <p>These rules apply to every command:
+ * <ul>
+ * <li>A burst of changes is coalesced into one run. Restart commands keep a minimum interval between runs.
+ * <li>Files that depend on the same configuration are updated before the command runs.
+ * <li>If such a file cannot be updated, rules are not notified of its keys until it can, but they are notified of all other keys. The reload of another file does not wait, because it may also carry membership changes.
+ * <li>A command with a {@code spread} waits for this node's {@link TimeSlot}, unless the change is part of a rolling update.
+ * <li>A file that changes during a run is replaced immediately, and the command runs again.
+ * <li>A failure is logged as one warning. The command is retried with exponential backoff from 1 s to 1 min, and on the next change.
+ * <li>A command that exceeds its timeout is logged and keeps running, but new settings stop waiting for it.
+ * <li>A command that exceeds its timeout by {@link #GRACE} is killed and counts as failed.
+ * <li>If this process exits before the command has succeeded, the command runs at the next start.
+ * </ul>
+ * <p>A command may restart an application and wait until it is healthy. Killing and retrying such a command would stop the application repeatedly. The timeout therefore limits how long others wait for the command, and not how long it may run.
  */
 final class GroupCommand {
   /** How long a command may exceed its timeout. */
@@ -64,18 +51,23 @@ final class GroupCommand {
 
   private static final Duration MAX_RETRY = Duration.ofMinutes(1);
 
-  /** A file that is updated wakes the command at once; this is for a wait that has another end. */
+  /**
+   * The fallback interval for rechecking a blocked command. A file update wakes the command immediately, but the wait can also end for other reasons.
+   */
   private static final long LOOK_AGAIN = Duration.ofSeconds(5).toNanos();
 
-  /** Longer than load balancers need to reload. */
+  /**
+   * The run time after which a command may be a restart. Load balancers reload faster than this.
+   */
   private static final long RESTART_NANOS = Duration.ofSeconds(3).toNanos();
 
-  /** How long a restarted service may need until it is in use again. */
+  /**
+   * How long to wait for a restarted service to be back in rotation.
+   */
   private static final long RETURN_NANOS = Duration.ofMinutes(1).toNanos();
 
   /**
-   * From one restart to the next: systemd refuses the sixth start of a service within 10 s, when it
-   * has stopped it already.
+   * The minimum interval between restarts. systemd refuses the sixth start of a service within 10 s, and by then it has already stopped the service.
    */
   private static final Duration BETWEEN_RESTARTS = Duration.ofSeconds(3);
 
@@ -97,46 +89,53 @@ final class GroupCommand {
   private volatile boolean reported;
 
   /**
-   * The configuration, as {@code PRODUCT/KEY}, for which the files or their program need a run:
-   * empty if they need it for something else, null if they need none.
+   * The keys, as {@code PRODUCT/KEY}, for which the files or their program need a reload. Empty if they need one for another reason; null if they need none.
    */
   private @Nullable Set<String> request;
 
   private volatile boolean waitsForFile;
 
-  /** When the time slot of this node begins; null if nothing waits for one. */
+  /**
+   * The start of this node's time slot; null if the command is not waiting for one.
+   */
   private volatile @Nullable Long slot;
 
-  /** When the present run has begun; null if none runs. */
+  /**
+   * The start of the current run; null if the command is not running.
+   */
   private volatile @Nullable Long begun;
 
-  /** When the present run exceeds its timeout; null if none runs, or the one before has failed. */
+  /**
+   * The time at which the current run exceeds its timeout; null if the command is not running or the previous run failed.
+   */
   private volatile @Nullable Long deadline;
 
   private volatile Run last = new Run("", Progress.DONE);
 
-  /** Null unless the last run has restarted a service of this node. */
+  /**
+   * The restart of a local service that the last run caused; null if it caused none.
+   */
   private @Nullable Restart restart;
 
   private long runs;
   private long failures;
 
-  /** How a run has ended: as its program did, and for those who wait for it. */
+  /**
+   * The outcome of a run: how the program ended, and the progress reported to waiting callers.
+   */
   private record Run(String result, Progress progress) {}
 
   /**
-   * A restart takes a service out of the files and back, which needs no other run.
-   *
-   * @param before the hashes of the files before it
+   * A restart of a local service by the command. The service leaves the files and then returns, which must not trigger another run.
+   * @param before the hashes of the files before the restart
    */
   private record Restart(List<String> before, long ended) {}
 
   /**
-   * Creates the command, with what an earlier process has left.
-   *
-   * @param specs the files whose reload it is; at least one if there are no rules
-   * @param followUp the rules with this command; null for none
-   * @param filesWillChange whether an update of the files is scheduled
+   * Creates the command, and schedules any run that an earlier process left pending.
+   * @param specs the files that the command reloads; at least one if there are no rules
+   * @param followUp the rules with this command; null if there are none
+   * @param filesWillChange returns whether an update of the files is scheduled
    */
   GroupCommand(
       List<FileSpec> specs,
@@ -161,7 +160,7 @@ final class GroupCommand {
             .max(Comparator.naturalOrder())
             .orElseThrow();
     this.markers = new ReloadMarkers(specs, context);
-    // It runs once nothing has changed for a time, and after ten times as long in any case.
+    // The command runs after the quiet period, or at the latest after ten times as long.
     Duration quiet = rules.map(FollowUp::quiet).orElse(Duration.ZERO);
     this.schedule = new RetrySchedule(quiet, quiet.multipliedBy(10), MAX_RETRY);
     this.problem = context.problem();
@@ -191,15 +190,16 @@ final class GroupCommand {
     return context.now();
   }
 
-  /** Remembers the reload for a file, in case this process ends before it. */
+  /**
+   * Persists that a file needs a reload, in case this process exits before the reload.
+   */
   void mark(FileSpec file) {
     markers.add(file);
   }
 
   /**
-   * Has the readers of the files reload.
-   *
-   * @param keys the configuration whose change is the cause, as {@code PRODUCT/KEY}; may be empty
+   * Schedules a reload.
+   * @param keys the changed keys that cause the reload, as {@code PRODUCT/KEY}; may be empty
    */
   void request(Set<String> keys) {
     addRequest(keys);
@@ -216,30 +216,31 @@ final class GroupCommand {
     return all;
   }
 
-  /** Has them reload again after a growing pause, because the last reload was not enough. */
+  /**
+   * Schedules another reload with backoff, because the last one did not bring the program up to date.
+   */
   void requestAgain() {
     addRequest(Set.of());
     restart = null;
     schedule.failed(now());
   }
 
-  /** The last reload was enough. */
+  /**
+   * Resets the backoff, because the last reload brought the program up to date.
+   */
   void satisfied() {
     schedule.succeeded();
   }
 
-  /** Returns whether it will run. */
   boolean isScheduled() {
     return schedule.isPending();
   }
 
   /**
    * Runs the command if it is due.
-   *
-   * @param snapshot what this node sees; null before the first one
-   * @param meanwhile keeps the files current while it runs; a file that is replaced then causes
-   *     another run
-   * @return whether it has run and succeeded
+   * @param snapshot this node's current snapshot; null before the first one
+   * @param meanwhile keeps the files up to date during the run; a file that it replaces causes another run
+   * @return whether the command ran and succeeded
    */
   boolean step(@Nullable Snapshot snapshot, ProgramRunner.Meanwhile meanwhile)
       throws InterruptedException {
@@ -264,20 +265,22 @@ final class GroupCommand {
     if (followUp != null && !outdated.isEmpty()) {
       changes = followUp.without(outdated, changes);
     }
-    // New settings are near: they may change the rule, but a file has changed already.
+    // Before new settings are applied, skip runs for rules, which those settings may change. A file that has already changed still needs its reload.
     boolean isNeeded = request != null || (!changes.isEmpty() && !context.groups().isFinishing());
     boolean succeeded = isNeeded && run(changes, meanwhile);
     if (!outdated.isEmpty() && (succeeded || !isNeeded)) {
-      reported = true; // They are still pending.
+      reported = true; // The outdated keys are still pending.
     }
     return succeeded;
   }
 
-  /** Returns whether the command need not wait for a file any more, nor for its time slot. */
+  /**
+   * Returns whether the command may run: it is waiting neither for a file nor for its time slot.
+   */
   private boolean isFree(@Nullable Snapshot snapshot, Set<String> changed) {
     Set<String> keys = withRequest(changed);
     FileGroups groups = context.groups();
-    waitsForFile = true; // Before the look: a file that is updated now wakes this group.
+    waitsForFile = true; // Set before the check, so that a concurrent file update wakes this group.
     waitsForFile =
         groups.areHeld()
             || groups.areBeingMade(keys)
@@ -306,7 +309,9 @@ final class GroupCommand {
     return isDown || filesWillChange.getAsBoolean();
   }
 
-  /** Returns the hashes of the files; empty while one of them is about to change. */
+  /**
+   * Returns the hashes of the files; empty while an update of the files is scheduled.
+   */
   private List<String> hashes() {
     return filesWillChange.getAsBoolean()
         ? List.of()
@@ -335,7 +340,8 @@ final class GroupCommand {
     try {
       result = runProgram(changes, meanwhile);
       succeeded = result.succeeded();
-    } finally { // Also after an error, for example no thread; the worker logs it.
+    // This also runs after an Error, such as a failure to create a thread, which the worker logs.
+    } finally {
       boolean hasRestarted = succeeded && !before.isEmpty() && isAwaitingDrain();
       restart = hasRestarted ? new Restart(before, now()) : null;
       begun = null;
@@ -365,7 +371,9 @@ final class GroupCommand {
     return succeeded;
   }
 
-  /** Runs the program, and reports if it fails or is late. Closing the worker ends it. */
+  /**
+   * Runs the program and reports a failure or an exceeded timeout. Closing the worker kills the program.
+   */
   private ProgramResult runProgram(FollowUp.Changes changes, ProgramRunner.Meanwhile meanwhile)
       throws InterruptedException {
     Program command = program.with(changes.variables());
@@ -397,7 +405,9 @@ final class GroupCommand {
             .formatted(this, program.timeout().toMillis() / 1000.0, GRACE.toMinutes()));
   }
 
-  /** Forgets the reload if none is due: no file was replaced, or a running program was updated. */
+  /**
+   * Clears the persistent reload markers if no reload is scheduled, for example because no file was replaced or a live update sufficed.
+   */
   void clearIfIdle() {
     if (!schedule.isPending()) {
       markers.clear();
@@ -418,8 +428,7 @@ final class GroupCommand {
   }
 
   /**
-   * Returns whether it does not run, except one that failed before or exceeds its timeout. Any
-   * thread may ask.
+   * Returns whether the command is not running. A run that follows a failure or has exceeded its timeout also counts as idle. Thread-safe.
    */
   boolean isIdle() {
     Long end = deadline;
@@ -427,8 +436,7 @@ final class GroupCommand {
   }
 
   /**
-   * Returns whether it probably restarts a service whose unit waits for an answer of this node: it
-   * runs for a while, and a service was drained or brought back meanwhile. Any thread may ask.
+   * Returns whether the command is probably restarting a service whose systemd unit is waiting for this node to acknowledge a drain. This is assumed if the command has been running for a while and a local service was drained or put back in rotation during the run. Thread-safe.
    */
   boolean isAwaitingDrain() {
     Long start = begun;
@@ -437,22 +445,30 @@ final class GroupCommand {
         && context.groups().hasDrainedSince(start);
   }
 
-  /** Returns whether it waits for a file. Any thread may ask. */
+  /**
+   * Returns whether the command is waiting for a file to be updated. Thread-safe.
+   */
   boolean waitsForFile() {
     return waitsForFile;
   }
 
-  /** Returns whether the next process must reload if this one ends now. Any thread may ask. */
+  /**
+   * Returns whether a reload marker exists, so that the next process would reload if this one exited. Thread-safe.
+   */
   boolean isMarked() {
     return markers.exist();
   }
 
-  /** Returns whether the last run failed. Any thread may ask. */
+  /**
+   * Returns whether the last run failed. Thread-safe.
+   */
   boolean hasFailed() {
     return last.progress.hasFailed();
   }
 
-  /** Returns whether the next process has to run it. Any thread may ask. */
+  /**
+   * Returns whether the next process would have to run the command, for a reload or for rules. Thread-safe.
+   */
   boolean isLeft() {
     return markers.exist() || !pendingKeys().isEmpty();
   }
@@ -462,16 +478,17 @@ final class GroupCommand {
   }
 
   /**
-   * Returns how far it is with the last change of a key. Any thread may ask.
-   *
-   * @param isShown whether one of its files may show the key
+   * Returns the command's progress in applying the latest change of a key. Thread-safe.
+   * @param isShown whether any of the command's files may depend on the key
    */
   Progress progress(String key, boolean isShown) {
     boolean follows = (isShown && (markers.exist() || hasFailed())) || pendingKeys().contains(key);
     return follows ? progress() : Progress.DONE;
   }
 
-  /** Returns how far a run is that is needed. Any thread may ask. */
+  /**
+   * Returns the progress of a run that the caller knows to be pending. Thread-safe.
+   */
   Progress progress() {
     String reason = cause();
     if (reason.isEmpty()) {
@@ -483,14 +500,15 @@ final class GroupCommand {
     return last.progress.and(Progress.underWay(reason));
   }
 
-  /** Returns the last failure with what the command printed; empty if it works. */
+  /**
+   * Returns the last failure with the command's output; empty if there is no failure.
+   */
   String problem() {
     return problem.toString();
   }
 
   /**
-   * Returns why it fails or is late, in one line for other nodes; empty if it works. The commands
-   * of rules may print configuration, so their output stays here.
+   * Returns one line for other nodes that says why the command failed or is overdue; otherwise empty. The output of a rule's command is omitted, because it may contain configuration values.
    */
   String cause() {
     return followUp == null ? problem.reason() : problem.text();
@@ -505,17 +523,20 @@ final class GroupCommand {
     return last.result;
   }
 
-  /** Returns how many runs succeeded. */
+  /**
+   * Returns the number of successful runs.
+   */
   long runs() {
     return runs;
   }
 
-  /** Returns how many runs failed. */
   long failures() {
     return failures;
   }
 
-  /** Returns what it is, for messages. */
+  /**
+   * Describes the command for use in messages.
+   */
   @Override
   public String toString() {
     return specs.isEmpty() ? "the command for changes of " + followUp : "the reload of " + names();

@@ -33,11 +33,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of a {@link FileGroup}: checks each new content, tells who reads the file, and knows its
- * {@link Progress}. Confined to the thread of the group, except where noted.
+ * One file of a {@link FileGroup}. It validates each new content, notifies the program that reads the file, and tracks its {@link Progress}. Confined to the group's thread, except where noted.
  */
 final class GroupFile extends ManagedFile {
-  /** How long a disk may need before the log says so. */
+  /**
+   * How long a write may take before it is reported as hanging.
+   */
   static final Duration HANGING = Duration.ofSeconds(30);
 
   private final FileSpec spec;
@@ -48,36 +49,49 @@ final class GroupFile extends ManagedFile {
   private final LastFailure problem;
   private final WriteConflict conflict = new WriteConflict();
 
-  /** Whether it depends on the cluster; otherwise it is a file with published configuration. */
+  /**
+   * Whether the content depends on cluster membership. Otherwise the file contains only published configuration.
+   */
   private final boolean showsServices;
 
-  /** The snapshot of the last attempt that succeeded; null before the first. */
+  /**
+   * The snapshot of the last successful update; null before the first.
+   */
   private @Nullable Snapshot shown;
 
-  /** How the last attempt has ended. */
+  /**
+   * The result of the last update attempt.
+   */
   private volatile Result last = Result.MADE;
 
-  /** The attempt that runs now; null if none does. */
+  /**
+   * The update attempt in progress; null if there is none.
+   */
   private volatile @Nullable Attempt attempt;
 
   /**
-   * The configuration that the file shows, and that the last attempts read; null while nothing is
-   * known about it.
+   * The configuration keys that the file contains, plus those that failed attempts have read since; null while they are unknown.
    */
   private volatile @Nullable Set<String> keys;
 
   private long updates;
   private long rejections;
 
-  /** The end of an attempt, and whether it was the check that ended it. */
+  /**
+   * The outcome of an update attempt, and whether the check command rejected the file.
+   */
   private record Result(Progress progress, boolean isRejected) {
     static final Result MADE = new Result(Progress.DONE, /* isRejected= */ false);
   }
 
-  /** What an attempt does, and since when: it runs the check, or else renders and writes. */
+  /**
+   * The current phase of an update attempt, either checking or rendering and writing, and its start time.
+   */
   private record Attempt(long since, boolean isChecking) {}
 
-  /** The check rejected a new file. */
+  /**
+   * Thrown when the check command rejects a new file.
+   */
   private static final class RejectedFileException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -90,9 +104,8 @@ final class GroupFile extends ManagedFile {
   }
 
   /**
-   * Creates the file; nothing is read or written yet.
-   *
-   * @param command that of its group; null for none
+   * Creates the instance without reading or writing the file.
+   * @param command the group's command; null if it has none
    */
   GroupFile(
       FileSpec spec,
@@ -115,7 +128,9 @@ final class GroupFile extends ManagedFile {
     this.keys = fixed.isEmpty() && spec.renderer().isSecret() ? null : fixed;
   }
 
-  /** Schedules the replacement of what another program has written. */
+  /**
+   * Schedules an update if another program has modified the file.
+   */
   void noticeEdit(RetrySchedule schedule) {
     long now = context.now();
     if (conflict.isNew(edited())) {
@@ -123,7 +138,9 @@ final class GroupFile extends ManagedFile {
     }
   }
 
-  /** Renders, checks and replaces the file. A failure is logged, and is its {@link #progress}. */
+  /**
+   * Renders, checks and replaces the file. A failure is logged and reported through {@link #progress}.
+   */
   void make(Snapshot snapshot, Utf8Buffer buffer) throws InterruptedException {
     FileFingerprint foreign = edited();
     boolean isForConfiguration = isStale();
@@ -132,7 +149,7 @@ final class GroupFile extends ManagedFile {
     attempt = new Attempt(context.now(), /* isChecking= */ false);
     try {
       boolean isReplaced = write(snapshot, buffer) == WriteResult.UPDATED;
-      // Others may write around our block, while it has to change anyway.
+      // An edit outside the managed block is not a conflict if the block had to change anyway.
       boolean isOurChange = spec.isBlock() && (isForConfiguration || !snapshot.equals(shown));
       if (isReplaced && foreign != null && !isOurChange) {
         overwroteEdit();
@@ -161,7 +178,8 @@ final class GroupFile extends ManagedFile {
           Stage.BLOCKED, context.once() ? Level.ERROR : Level.INFO, String.valueOf(e.getMessage()));
     } catch (StoreException | RenderException e) {
       fail(Stage.FAILED, Level.ERROR, String.valueOf(e.getMessage()));
-    } catch (RuntimeException | Error e) { // A bug, or no thread: the others go on.
+    // A bug or a failure to create a thread must not stop the other files.
+    } catch (RuntimeException | Error e) {
       String reason = "internal error while making " + path() + ": " + WorkerThread.describe(e);
       fail(Stage.FAILED, Level.ERROR, reason);
     } finally {
@@ -184,14 +202,17 @@ final class GroupFile extends ManagedFile {
     return result;
   }
 
-  /** Renders the file; closing the worker ends a slow template. */
+  /**
+   * Renders the file. Closing the worker interrupts a slow template.
+   */
   @Override
   ByteBuffer render(Snapshot snapshot, Utf8Buffer buffer, boolean isShared)
       throws InterruptedException {
     try {
       return worker.interruptibly(() -> super.render(snapshot, buffer, isShared));
     } catch (RenderException e) {
-      boolean unused = worker.interruptibly(() -> true); // It may only say that it was ended.
+      // The exception may only mean that rendering was interrupted.
+      boolean unused = worker.interruptibly(() -> true);
       throw e;
     }
   }
@@ -216,7 +237,9 @@ final class GroupFile extends ManagedFile {
     }
   }
 
-  /** Runs a check; messages name the file as the user knows it, and not the temporary one. */
+  /**
+   * Runs the check command. In messages, the target's path replaces that of the temporary file.
+   */
   private void runCheck(Program check, Path file, Path candidate) throws InterruptedException {
     ProgramResult result;
     attempt = new Attempt(context.now(), /* isChecking= */ true);
@@ -261,7 +284,9 @@ final class GroupFile extends ManagedFile {
     problem.report(level, reason);
   }
 
-  /** A file that could not be made shows what it did before. */
+  /**
+   * Records the keys that the file depends on. After a failed update the old keys are kept too, because the file still has its old content.
+   */
   private void rememberKeys(boolean isMade) {
     Set<String> known = keys;
     Set<String> all = new HashSet<>(spec.renderer().configuration());
@@ -269,7 +294,9 @@ final class GroupFile extends ManagedFile {
     keys = Set.copyOf(all);
   }
 
-  /** An existing file that shows its first secret is for fewer users than before. */
+  /**
+   * Warns that a world-readable file has become private because it contains a secret for the first time.
+   */
   private void warnOfMode() {
     if (spec.renderer().isSecret() && FileAccess.isPrivate(path())) {
       warn(
@@ -297,9 +324,8 @@ final class GroupFile extends ManagedFile {
   }
 
   /**
-   * Updates the running program. It follows the cluster even while its file does not.
-   *
-   * @param isScheduled whether the group will make its files again
+   * Applies a live update to the running program, which tracks the cluster even while its file is out of date.
+   * @param isScheduled whether the group has scheduled an update of its files
    */
   void updateProgram(Snapshot newest, boolean isScheduled) throws InterruptedException {
     boolean isOutdated = last.progress.hasFailed() || (shown != null && isScheduled);
@@ -309,20 +335,23 @@ final class GroupFile extends ManagedFile {
     }
   }
 
-  /** Returns the running program that is updated with it; null for none. */
+  /**
+   * Returns the running program that receives live updates for this file; null if there is none.
+   */
   @Nullable LiveProgram program() {
     return program;
   }
 
-  /** Returns whether only a program reads it that does not run. */
+  /**
+   * Returns whether the file has a program with live updates and that program is known to be stopped.
+   */
   boolean isStopped() {
     return program != null && program.isStopped();
   }
 
   /**
-   * Returns whether it waits for an attempt.
-   *
-   * @param scheduled the snapshot of the next attempt; null if none is scheduled
+   * Returns whether an update of this file is pending.
+   * @param scheduled the snapshot of the next update; null if none is scheduled
    */
   @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   private boolean waitsFor(@Nullable Snapshot scheduled) {
@@ -330,20 +359,21 @@ final class GroupFile extends ManagedFile {
   }
 
   /**
-   * Returns how far it, or the running program, is with the services in the newest snapshot.
-   *
-   * @param isScheduled whether the group will make its files again
+   * Returns the progress of the file, or of its running program, in applying the services of the latest snapshot.
+   * @param isScheduled whether the group has scheduled an update of its files
    */
   Progress progress(Snapshot newest, boolean isScheduled) {
     if (program != null && !program.follows(newest)) {
       return updating();
     } else if (program != null && !program.isStopped()) {
-      String reason = program.problem().reason(); // It counts: it may not read the file again.
+      // The running program's state takes precedence, because it may never read the file again.
+      String reason = program.problem().reason();
       return reason.isEmpty() ? Progress.DONE : Progress.failed(reason);
     }
     return switch (state(isScheduled ? newest : null)) {
       case CURRENT -> Progress.DONE;
-      case WAITING -> isStuck() ? Progress.DONE : updating(); // Nobody waits for a missing key.
+      // Callers do not wait for a file that is blocked on a missing key.
+      case WAITING -> isStuck() ? Progress.DONE : updating();
       case REJECTED, FAILED -> last.progress;
     };
   }
@@ -356,9 +386,8 @@ final class GroupFile extends ManagedFile {
   }
 
   /**
-   * Returns its state for people.
-   *
-   * @param scheduled the snapshot of the next attempt; null if none is scheduled
+   * Returns the file's status for display.
+   * @param scheduled the snapshot of the next update; null if none is scheduled
    */
   GroupStatus.FileStatus status(@Nullable Snapshot scheduled) {
     boolean hasCause = last.isRejected && !problem.cause().isEmpty();
@@ -371,24 +400,32 @@ final class GroupFile extends ManagedFile {
         program == null ? GroupStatus.Contact.POSSIBLE : program.contact());
   }
 
-  /** Returns how often it was replaced. */
+  /**
+   * Returns how many times the file was replaced.
+   */
   long updates() {
     return updates;
   }
 
-  /** Returns how often its check rejected it. */
+  /**
+   * Returns how many times the check command rejected the file.
+   */
   long rejections() {
     return rejections;
   }
 
-  // Any thread may call the rest.
+  // The remaining methods are thread-safe.
 
-  /** Returns whether it depends on the cluster, and not on published configuration alone. */
+  /**
+   * Returns whether the content depends on cluster membership and not only on published configuration.
+   */
   boolean showsServices() {
     return showsServices;
   }
 
-  /** Returns whether it may show a key, {@code PRODUCT/KEY}. */
+  /**
+   * Returns whether the file may depend on a key, given as {@code PRODUCT/KEY}.
+   */
   boolean shows(String key) {
     Set<String> known = keys;
     return known == null
@@ -396,19 +433,26 @@ final class GroupFile extends ManagedFile {
         || known.contains(key.substring(0, key.indexOf('/') + 1) + "*");
   }
 
-  /** Returns how far it is with the configuration. A failure counts until an attempt succeeds. */
+  /**
+   * Returns the file's progress in applying the configuration. A failure is reported until an update succeeds.
+   */
   Progress progress() {
-    Progress work = isBeingMade() ? updating() : Progress.DONE; // First: its end sets the result.
+    // Read this before the result, which an attempt sets just before it ends.
+    Progress work = isBeingMade() ? updating() : Progress.DONE;
     return last.progress.and(work);
   }
 
-  /** Returns whether an attempt runs, or the configuration needs one. */
+  /**
+   * Returns whether an update is in progress or a configuration change requires one.
+   */
   boolean isBeingMade() {
-    // In this order: the renderer is not stale any more as soon as an attempt has begun.
+    // The order matters, because the renderer stops being stale as soon as an attempt begins.
     return keys == null || spec.renderer().isStale() || attempt != null;
   }
 
-  /** Returns whether a command could find old configuration in it; not if there is no file. */
+  /**
+   * Returns whether a command could read outdated configuration from the file. A file that does not exist yet and is blocked on missing input does not count.
+   */
   boolean showsOldValues() {
     Progress progress = progress();
     return progress.stage() == Stage.BLOCKED
@@ -416,12 +460,16 @@ final class GroupFile extends ManagedFile {
         : !progress.isDone();
   }
 
-  /** Returns whether the last attempt has not made it. */
+  /**
+   * Returns whether the last update attempt failed or was blocked.
+   */
   boolean isStuck() {
     return last.progress.isStuck();
   }
 
-  /** Returns whether its disk or network share does not answer. */
+  /**
+   * Returns whether the file's disk or network share is not responding.
+   */
   boolean isHanging() {
     Attempt running = attempt;
     return running != null

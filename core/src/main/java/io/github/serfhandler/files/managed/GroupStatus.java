@@ -36,41 +36,57 @@ public record GroupStatus(
     boolean isHanging,
     Counters counters) {
 
-  /** Copies the lists. */
   public GroupStatus {
     files = List.copyOf(files);
     unreached = List.copyOf(unreached);
   }
 
-  /** Whether a file shows what it should. */
+  /**
+   * Whether a file is up to date.
+   */
   public enum State {
-    /** It does. */
+    /**
+     * The file is up to date.
+     */
     CURRENT,
-    /** The change waits for more changes, or nothing is known about the cluster yet. */
+    /**
+     * A change is being debounced, or an input such as the member list is not available yet.
+     */
     WAITING,
-    /** The check rejected the new file; the old one stays. */
+    /**
+     * The check command rejected the new file; the old file is kept.
+     */
     REJECTED,
-    /** The file could not be rendered or written; the old one stays. */
+    /**
+     * The file could not be rendered or written; the old file is kept.
+     */
     FAILED
   }
 
-  /** What was found at the socket of the program that is updated with a file. */
+  /**
+   * The result of connecting to the socket of the program that receives live updates for a file.
+   */
   public enum Contact {
-    /** It runs, or nothing is known. */
+    /**
+     * The program is running, or its state is unknown.
+     */
     POSSIBLE,
-    /** It has ended. */
+    /**
+     * The program has exited.
+     */
     STOPPED,
-    /** It has not started, or runs without this socket. */
+    /**
+     * The program has not started, or is running without this socket.
+     */
     NO_SOCKET
   }
 
   /**
-   * The state of a file. Immutable.
-   *
-   * @param reason why the file was rejected or failed, with what its check printed; otherwise empty
-   * @param cause the same in one line
-   * @param isDisputed whether another program writes the file, too
-   * @param contact whether the program that is updated with it runs
+   * The status of one file. Immutable.
+   * @param reason why the file was rejected or failed, including the output of its check command; otherwise empty
+   * @param cause a one-line summary of {@code reason}
+   * @param isDisputed whether another program also writes the file
+   * @param contact whether the program that receives live updates for the file is running
    */
   public record FileStatus(
       Path path, State state, String reason, String cause, boolean isDisputed, Contact contact) {
@@ -99,7 +115,7 @@ public record GroupStatus(
             Problem.warning(ProblemCode.FILE_WAITING, name() + " waits for configuration")
                 .because(cause));
       }
-      if (isStopped()) { // No other program is updated while it runs.
+      if (isStopped()) { // HAProxy is the only program that supports live updates.
         found.add(
             Problem.critical(ProblemCode.HAPROXY_DOWN, "HAProxy does not run")
                 .because(
@@ -126,18 +142,19 @@ public record GroupStatus(
   }
 
   /**
-   * Numbers since the start. Immutable.
-   *
-   * @param updates replaced files
-   * @param checksFailed rejected files, counting each attempt
+   * Counters since the process started. Immutable.
+   * @param updates file replacements
+   * @param checksFailed rejections by the check command, counting each attempt
    * @param reloads successful reloads
    * @param reloadsFailed failed reloads
-   * @param liveUpdates changes of running programs
+   * @param liveUpdates live updates of running programs
    */
   public record Counters(
       long updates, long checksFailed, long reloads, long reloadsFailed, long liveUpdates) {}
 
-  /** Returns the same for a group whose disk does not answer. */
+  /**
+   * Returns a copy with {@code isHanging} set.
+   */
   GroupStatus hanging() {
     return new GroupStatus(
         name,
@@ -152,7 +169,6 @@ public record GroupStatus(
         counters);
   }
 
-  /** Returns what is wrong. */
   List<Problem> problems() {
     List<Problem> found = new ArrayList<>(0);
     files.forEach(file -> found.addAll(file.problems()));
@@ -162,7 +178,7 @@ public record GroupStatus(
               .because("its disk or network share does not answer")
               .fix("check the mount"));
     }
-    // A program that does not run needs no reload: it reads its file when it starts.
+    // A stopped program needs no reload, because it reads its file when it starts.
     boolean isStopped = !files.isEmpty() && files.stream().allMatch(FileStatus::isStopped);
     if (!cause.isEmpty() && files.stream().anyMatch(file -> file.contact == Contact.NO_SOCKET)) {
       found.add(
@@ -195,7 +211,8 @@ public record GroupStatus(
           JsonObject.builder()
               .put("files", JsonArray.of(files))
               .put("reloadPending", group.reloadPending)
-              .put("reloadOwed", group.reloadPending) // The name in the first format.
+              // reloadOwed is the name of this field in the legacy format.
+              .put("reloadOwed", group.reloadPending)
               .put("lastReload", group.lastReload)
               .put("problem", group.problem)
               .put("cause", group.cause)

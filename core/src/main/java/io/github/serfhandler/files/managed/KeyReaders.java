@@ -3,23 +3,28 @@ package io.github.serfhandler.files.managed;
 import java.util.List;
 
 /**
- * Programs of this node that follow keys without a file of {@link ManagedFiles}, and that a change
- * waits for as well. Keys are {@code PRODUCT/KEY}. Thread-safe.
+ * Local programs that watch configuration keys directly, and not through a file of {@link ManagedFiles}. A change counts as applied only when these programs have applied it too. Keys have the form {@code PRODUCT/KEY}. Thread-safe.
  */
 public interface KeyReaders {
   /** No programs. */
   KeyReaders NONE = new KeyReaders() {};
 
-  /** Returns the programs that follow a key. */
+  /**
+   * Returns the names of the programs that watch a key.
+   */
   default List<String> names(String key) {
     return List.of();
   }
 
-  /** Returns whether they work with the present version of a key. */
+  /**
+   * Returns the progress of the programs in applying the current version of a key.
+   */
   default Progress progress(String key) {
     return Progress.DONE;
   }
 
-  /** See {@link ManagedFiles#takesTurns}. */
+  /**
+   * Records whether a key is being distributed by a rolling update; see {@link ManagedFiles#takesTurns}.
+   */
   default void takesTurns(String key, boolean takes) {}
 }

@@ -17,20 +17,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The running program that reads a file and follows the cluster by a {@link LiveUpdate}, so that it
- * need not reload for each change. Confined to the thread of the file's group.
- *
- * <p>It is updated before and after its file, and follows the cluster also while the file cannot.
- * If an update is not enough, or the program does not answer after a change of the file, it
- * reloads.
+ * Keeps a running program in sync with the cluster through a {@link LiveUpdate}, so that it need not reload each time its file changes. Confined to the thread of the file's group.
+ * <p>The program is updated before and after its file is written, and keeps tracking the cluster even while the file cannot be updated. A reload is requested if a live update is not sufficient, or if the program does not respond after its file has changed.
  */
 final class LiveProgram {
   private static final Duration MAX_RETRY = Duration.ofSeconds(30);
 
-  /** A program that does not run is soon started again, and a refused connection costs nothing. */
+  /**
+   * The retry delay for a stopped program. It is short because such a program is usually restarted soon, and a refused connection is cheap.
+   */
   private static final Duration STOPPED_RETRY = Duration.ofSeconds(1);
 
-  /** After so many reloads without effect, the program has not just been slow to start. */
+  /**
+   * The number of ineffective reloads after which a slow start is ruled out and a warning is logged.
+   */
   private static final int VAIN_RELOADS = 3;
 
   private final String file;
@@ -46,18 +46,19 @@ final class LiveProgram {
   private Contact contact = Contact.POSSIBLE;
   private boolean needsReload;
 
-  /** How many reloads have succeeded since the program needs one. */
+  /**
+   * The number of successful reloads since the program began to need one.
+   */
   private int reloads;
 
   private long updates;
   private List<Unreached> unreached = List.of();
 
   /**
-   * Creates one for the program that reads a file.
-   *
-   * @param file its name, for messages
-   * @param reload the command that makes it read the file again; null for none
-   * @param mark remembers that the reload is pending
+   * Creates an updater for the program that reads a file.
+   * @param file the file's name, for messages
+   * @param reload the command that makes the program reload the file; null if there is none
+   * @param mark persists that a reload is pending
    */
   LiveProgram(
       String file,
@@ -79,15 +80,16 @@ final class LiveProgram {
     return context.now();
   }
 
-  /** The file has a new content, which the program has not read. */
+  /**
+   * Records that the file has new content, which the program has not read yet.
+   */
   void fileReplaced() {
     fileReplaced = true;
   }
 
   /**
-   * Makes the program follow a snapshot, if that is due.
-   *
-   * @param isFileOutdated whether the file does not show it, because it cannot be made now
+   * Applies a snapshot to the running program if the snapshot is new, the file was replaced, or a retry is due.
+   * @param isFileOutdated whether the file does not reflect the snapshot because it cannot be updated at the moment
    */
   void follow(Snapshot snapshot, boolean isFileOutdated) throws InterruptedException {
     if (!schedule.poll(now()) && !fileReplaced && snapshot.equals(sent)) {
@@ -107,13 +109,15 @@ final class LiveProgram {
       }
       reportUnreachable(String.valueOf(e.getMessage()));
       return;
-    } catch (RuntimeException | Error e) { // A bug, or no thread: the others go on.
+    // A bug or a failure to create a thread must not stop the other files.
+    } catch (RuntimeException | Error e) {
       reportUnreachable("internal error while updating the program of " + file + ": " + e);
       return;
     }
     schedule.succeeded();
     if (wasStopped && reload != null && reload.hasFailed()) {
-      reload.request(Set.of()); // It had nothing to reload, and its next attempt may be far away.
+      // The reload failed because the program was stopped, and its next retry may be far away.
+      reload.request(Set.of());
     }
     tell(result.unreached());
     result.again().ifPresent(again -> schedule.schedule(now(), again));
@@ -126,7 +130,7 @@ final class LiveProgram {
     if (reloadNeeded && reload == null) {
       problem.report(Level.ERROR, file + " needs a reload, and none is set; set one");
     } else if (reloads >= VAIN_RELOADS) {
-      // Its command ends before the program has read the file, and cannot know whether that fails.
+      // The reload command exits before the program has read the file, so it cannot report that this failed.
       problem.report(
           Level.WARNING,
           file
@@ -174,50 +178,65 @@ final class LiveProgram {
     if (contact != Contact.POSSIBLE) {
       schedule.schedule(now(), STOPPED_RETRY);
     }
-    unreached = List.of(); // Nobody knows.
+    unreached = List.of(); // Reachability is unknown while the program does not respond.
     if (fileReplaced && reload != null) {
-      // No failure yet: this is how the program is started for the first time.
+      // This is not a failure yet, because the reload is also how the program is first started.
       context.log().accept(Level.INFO, reason + "; reloading instead");
       reload.request(Set.of());
-    } else if (!context.once()) { // Otherwise the program reads its file when it starts.
+    // A one-shot run does not warn, because the program reads its file when it starts.
+    } else if (!context.once()) {
       problem.report(Level.WARNING, reason);
     }
     fileReplaced = false;
   }
 
-  /** The program has read the file again. Returns whether that was enough. */
+  /**
+   * Records a successful reload and schedules another live update. Returns false if the last live update required a reload, whose effect still has to be verified.
+   */
   boolean reloaded() {
     reloads++;
     schedule.schedule(now(), Duration.ofSeconds(1));
     return !needsReload;
   }
 
-  /** Returns whether it has received this snapshot. */
+  /**
+   * Returns whether the last live update attempt used this snapshot.
+   */
   boolean follows(Snapshot snapshot) {
     return snapshot.equals(sent);
   }
 
-  /** Returns whether it did not run at the last update. */
+  /**
+   * Returns whether the program was stopped at the last update.
+   */
   boolean isStopped() {
     return contact == Contact.STOPPED;
   }
 
-  /** Returns what the last update found at its socket. */
+  /**
+   * Returns the state of the program's socket at the last update.
+   */
   Contact contact() {
     return contact;
   }
 
-  /** Returns why it cannot be updated; empty if it can. */
+  /**
+   * Returns the tracker of live update failures.
+   */
   LastFailure problem() {
     return problem;
   }
 
-  /** Returns what it does not reach. */
+  /**
+   * Returns the instances that the program cannot reach.
+   */
   List<Unreached> unreached() {
     return unreached;
   }
 
-  /** Returns how many updates have changed it. */
+  /**
+   * Returns the number of live updates that changed something.
+   */
   long updates() {
     return updates;
   }

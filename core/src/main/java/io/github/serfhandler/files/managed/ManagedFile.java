@@ -23,13 +23,13 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file that shows the cluster: rendered, compared and replaced. Confined to one thread.
- *
- * <p>If neither the snapshot nor the file has changed, an update costs one look at the attributes
- * of the file. {@link GroupFile} adds the check and the reload.
+ * A generated file that is rendered from a snapshot, compared with its current content and replaced if it differs. Confined to one thread.
+ * <p>If neither the snapshot nor the file has changed, an update only reads the file's attributes. {@link GroupFile} adds the check and the reload.
  */
 public class ManagedFile {
-  /** Maximum size of a file that contains a block of ours, in bytes. */
+  /**
+   * The maximum size in bytes of a file that contains a managed block.
+   */
   public static final int MAX_BYTES_AROUND_BLOCK = 16 * 1024 * 1024;
 
   private static final int SMALL_BYTES = 16 * 1024;
@@ -40,21 +40,31 @@ public class ManagedFile {
   private final FileStore store;
   private final Originals originals;
 
-  /** The name of our block, if only that is ours. */
+  /**
+   * The name of the managed block, if serf-handler manages only a block of the file.
+   */
   private String block;
 
-  /** The file after the last attempt; null before the first. */
+  /**
+   * The file's fingerprint after the last update attempt; null before the first.
+   */
   private @Nullable FileFingerprint known;
 
   private @Nullable Snapshot shown;
 
-  /** What the renderer remembers beside the file; null before the first rendering. */
+  /**
+   * The renderer's persistent state, which is stored separately from the file; null before the first rendering.
+   */
   private @Nullable String memory;
 
-  /** Whether the file has shown no secrets so far; false while nothing is known about it. */
+  /**
+   * Whether the last rendering contained no secrets; false before the first.
+   */
   private boolean wasPublic;
 
-  /** Creates the file; nothing is read or written yet. */
+  /**
+   * Creates the instance without reading or writing the file.
+   */
   public ManagedFile(FileSpec spec, FileStore store, Originals originals) {
     this.spec = spec;
     this.store = store;
@@ -62,34 +72,38 @@ public class ManagedFile {
     this.block = spec.block().orElse("");
   }
 
-  /** Returns where the file is. */
   public final Path path() {
     return spec.path();
   }
 
-  /** Returns the file that another program has written since the last attempt; null if none has. */
+  /**
+   * Returns the file's fingerprint if another program has modified it since the last update attempt; otherwise null.
+   */
   final @Nullable FileFingerprint edited() {
     FileFingerprint now = FileFingerprint.of(spec.path());
     return known == null || known.equals(now) ? null : now;
   }
 
-  /** Returns whether the file was so small at the last attempt that a new buffer is cheap. */
+  /**
+   * Returns whether the file was small enough at the last update attempt that allocating a new buffer is cheap.
+   */
   final boolean isSmall() {
     return known != null && known.size() <= SMALL_BYTES;
   }
 
-  /** Returns whether what the file is made of has changed since the last attempt. */
+  /**
+   * Returns whether an input of the renderer has changed since the last update attempt.
+   */
   final boolean isStale() {
     return known != null && spec.renderer().isStale();
   }
 
   /**
-   * Makes the file show the snapshot, or removes it if it is obsolete.
-   *
-   * @param buffer space to render into
-   * @param batch makes the name of the file durable once it is synced
+   * Updates the file from a snapshot, or removes it if it is obsolete.
+   * @param buffer scratch space for rendering
+   * @param batch makes the change durable when the caller syncs it
    * @throws RenderException if the file cannot be rendered
-   * @throws StoreException if it cannot be written
+   * @throws StoreException if the file cannot be written
    */
   public final WriteResult update(Snapshot snapshot, Utf8Buffer buffer, WriteBatch batch) {
     try {
@@ -99,7 +113,9 @@ public class ManagedFile {
     }
   }
 
-  /** Like {@link #update}, with a check that can be interrupted. */
+  /**
+   * Like {@link #update}, for subclasses whose check command can be interrupted.
+   */
   final WriteResult updateChecked(Snapshot snapshot, Utf8Buffer buffer, WriteBatch batch)
       throws InterruptedException {
     FileFingerprint last = known;
@@ -122,7 +138,7 @@ public class ManagedFile {
         Optional<byte[]> saved = store.read(originals.memory(spec.path()), MAX_MEMORY);
         memory = saved.map(bytes -> new String(bytes, UTF_8)).orElse("");
       } catch (StoreException e) {
-        // It then counts as lost.
+        // Unreadable state is treated as lost.
       }
       spec.renderer().restore(memory);
     }
@@ -135,7 +151,7 @@ public class ManagedFile {
         WriteResult unused = store.write(originals.memory(spec.path()), now.getBytes(UTF_8));
         memory = now;
       } catch (StoreException e) {
-        // Others report a state folder that is read-only or full.
+        // A read-only or full state directory is reported elsewhere.
       }
     }
   }
@@ -179,12 +195,14 @@ public class ManagedFile {
     }
   }
 
-  /** Keeps mode and owner for the case that the file returns, as after a rollback. */
+  /**
+   * Saves the mode and owner of a removed file in case it is recreated, for example after a rollback.
+   */
   private void saveAccess(String access) {
     try {
       WriteResult unused = store.write(originals.access(spec.path()), access.getBytes(UTF_8));
     } catch (StoreException e) {
-      // Others report a state folder that is read-only or full.
+      // A read-only or full state directory is reported elsewhere.
     }
   }
 
@@ -198,9 +216,7 @@ public class ManagedFile {
   }
 
   /**
-   * A new file with secrets is for its owner alone, unless the settings name a mode, or it had one
-   * before it was removed. If an existing one gets its first secret, other users may not read it
-   * any more.
+   * Returns the write options. A new file with secrets gets mode 0600, unless the settings specify a mode or a mode was saved when the file was removed. An existing file loses its permissions for others when it first contains a secret.
    */
   private StagedFile.Options options(boolean exists) {
     FileAccess access = spec.access();
@@ -218,9 +234,8 @@ public class ManagedFile {
   void beforeReplace(StagedFile next) throws InterruptedException {}
 
   /**
-   * Returns the bytes that the file must have; valid until the buffer changes.
-   *
-   * @param isShared whether another serf-handler may have written its block in place of ours
+   * Returns the desired content of the file, which is valid until the buffer changes.
+   * @param isShared whether another serf-handler process may have overwritten this process's block with its own
    */
   ByteBuffer render(Snapshot snapshot, Utf8Buffer buffer, boolean isShared)
       throws InterruptedException {
@@ -229,19 +244,23 @@ public class ManagedFile {
         && block.isEmpty()
         && ManagedBlock.isOfAnother(
             store.read(path(), MAX_BYTES_AROUND_BLOCK).orElse(EMPTY), buffer.bytes())) {
-      // The other one sees its own lines there and stays, so only one of two leaves the block.
+      // The other process finds its own lines in the unnamed block and keeps it, so only one of the two switches to a named block.
       block = originals.blockName();
       return render(spec, block, store, snapshot, buffer);
     }
     return content;
   }
 
-  /** Returns the name of our block; empty for the one without a name. */
+  /**
+   * Returns the name of the managed block; empty for the unnamed block.
+   */
   final String block() {
     return block;
   }
 
-  /** Returns what the file should be, with a block of this name if only that is ours. */
+  /**
+   * Renders the desired content of a file. For a file with a managed block, the output is merged into the existing content under the given block name.
+   */
   static ByteBuffer render(
       FileSpec spec, String block, FileStore store, Snapshot snapshot, Utf8Buffer buffer) {
     buffer.clear();

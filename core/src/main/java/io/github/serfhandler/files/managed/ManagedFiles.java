@@ -33,16 +33,9 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps files current, and runs the commands that follow a change. Thread-safe. {@link
- * FileSpec#isPlain Plain} files are ignored.
- *
- * <p>Files and rules with the same command are one {@link FileGroup}. A group with a slow template,
- * program, disk or network share gets a {@link SharedThreads thread of its own}, so that it holds
- * up no other. A group runs one program at a time; see {@link GroupCommand} for when. A change of
- * the configuration first gets into all files that show it, then commands run, then {@link
- * #progress(String)} says that all is done. Files that somebody edits or deletes are written again
- * with the next snapshot. A reload that is pending when this is closed, or when the process
- * crashes, runs at the next start.
+ * Keeps generated files up to date and runs the commands that a change triggers. Thread-safe. {@link FileSpec#isPlain Plain} files are ignored.
+ * <p>Files and rules with the same command form one {@link FileGroup}. A group with a slow template, program, disk or network share gets a {@link SharedThreads thread of its own}, so that it does not delay other groups. A group runs one program at a time; {@link GroupCommand} describes when.
+ * <p>A configuration change is first written to all files that depend on it. Then the commands run, and finally {@link #progress(String)} reports completion. Files that are edited or deleted externally are rewritten with the next snapshot. A reload that is pending when this object is closed, or when the process crashes, runs at the next start.
  */
 public final class ManagedFiles implements AutoCloseable {
   /** The name of the status file in {@link StateFile#FOLDER}. */
@@ -64,13 +57,17 @@ public final class ManagedFiles implements AutoCloseable {
   @GuardedBy("this")
   private boolean closed;
 
-  /** Whether {@link #prepare} has given a new snapshot. */
+  /**
+   * Whether {@link #prepare} has already submitted a new snapshot.
+   */
   private volatile boolean prepared;
 
   @GuardedBy("this")
   private long writtenAt = System.nanoTime() - MIN_STATUS_NANOS;
 
-  /** Creates the groups, without their threads. */
+  /**
+   * Creates the groups without starting their threads.
+   */
   ManagedFiles(
       List<FileSpec> files,
       List<? extends FollowUp> followUps,
@@ -94,7 +91,7 @@ public final class ManagedFiles implements AutoCloseable {
     }
     others.values().forEach(followUp -> add(List.of(), followUp, context));
     if (managed.isEmpty()) {
-      statusFile.remove(); // It is about files of earlier settings.
+      statusFile.remove(); // Any existing status file describes the files of earlier settings.
     }
   }
 
@@ -127,7 +124,9 @@ public final class ManagedFiles implements AutoCloseable {
         new FileGroups());
   }
 
-  /** Does the same without commands for changes of the configuration. */
+  /**
+   * Starts keeping files up to date, without any commands from rules.
+   */
   public static ManagedFiles start(
       List<FileSpec> files, FileStore store, Path confDir, System.Logger log) {
     long created = System.nanoTime();
@@ -175,7 +174,9 @@ public final class ManagedFiles implements AutoCloseable {
     }
   }
 
-  /** Returns the files grouped by reload, whatever its timeout; each one without is a group. */
+  /**
+   * Groups files by reload command, ignoring its timeout. Each file without a reload command forms its own group.
+   */
   static List<List<FileSpec>> groups(List<FileSpec> files) {
     Map<Object, List<FileSpec>> groups = new LinkedHashMap<>();
     for (FileSpec file : files) {
@@ -185,14 +186,15 @@ public final class ManagedFiles implements AutoCloseable {
     return List.copyOf(groups.values());
   }
 
-  /** Returns what equal commands have in common, whatever their timeouts. */
+  /**
+   * Returns the program with a fixed timeout, so that commands that differ only in their timeouts are equal.
+   */
   public static Program command(Program program) {
     return program.with(Duration.ofDays(1));
   }
 
   /**
-   * Makes the files follow a snapshot that the plain files do not show yet. Programs that can be
-   * updated while they run are told at once; commands wait for {@link #offer}.
+   * Submits a snapshot before the plain files have been written. Live updates are applied immediately, but commands wait until {@link #offer} is called.
    */
   public void prepare(Snapshot snapshot) {
     synchronized (this) {
@@ -205,8 +207,7 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Makes the files follow a snapshot. Waits for those that need no program, but at most {@link
-   * FileGroup#PATIENCE}, and not for one that was slow before.
+   * Submits a snapshot and lets commands run. Waits at most {@link FileGroup#PATIENCE} for the files that involve no external program, skipping those that were slow last time.
    */
   public void offer(Snapshot snapshot) {
     boolean isNew = prepared;
@@ -222,7 +223,9 @@ public final class ManagedFiles implements AutoCloseable {
     }
   }
 
-  /** Makes the files follow a snapshot without waiting; returns whether it is a new one. */
+  /**
+   * Submits a snapshot to all groups without waiting, and returns whether it differs from the previous one.
+   */
   boolean give(Snapshot snapshot) {
     boolean changed;
     Snapshot next;
@@ -239,23 +242,23 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Tells whether the nodes get a key one after the other. Then its commands run at once: in a time
-   * slot of their own, they would hold up all nodes behind this one.
+   * Records whether a key is being distributed by a rolling update. The commands for such a key run immediately, because waiting for a time slot would delay all later nodes.
    */
   public void takesTurns(String key, boolean takes) {
     groups.takesTurns(key, takes);
     readers.takesTurns(key, takes);
   }
 
-  /** Returns the other programs that follow a key, {@code PRODUCT/KEY}. */
+  /**
+   * Returns the names of the programs that directly watch a key, given as {@code PRODUCT/KEY}.
+   */
   public List<String> readers(String key) {
     return readers.names(key);
   }
 
   /**
-   * Makes the files that show a key follow its change, which is stored already. Does not wait.
-   *
-   * @param key as {@code PRODUCT/KEY}
+   * Schedules an update of the files that depend on a key whose change has already been stored. Does not block.
+   * @param key the key, as {@code PRODUCT/KEY}
    */
   public void configurationChanged(String key) {
     synchronized (this) {
@@ -267,8 +270,7 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Writes the state of the files to the status file, and gives back the memory that making them
-   * has needed. At most once a second.
+   * Writes the status file and logs files whose writes are hanging. Does so at most once a second.
    */
   public synchronized void writeStatus() {
     long now = System.nanoTime();
@@ -283,12 +285,16 @@ public final class ManagedFiles implements AutoCloseable {
     }
   }
 
-  /** Returns what the status file would have now. */
+  /**
+   * Returns the current status as compact JSON, with the structure of the status file.
+   */
   public String statusText() {
     return GroupStatus.json(status()).build().compact();
   }
 
-  /** Returns how far the files, and the programs that read them, are with the last snapshot. */
+  /**
+   * Returns the progress of the files, and of the programs that read them, in applying the latest snapshot.
+   */
   public Progress progress() {
     return groups().stream()
         .map(FileGroup::progress)
@@ -297,7 +303,9 @@ public final class ManagedFiles implements AutoCloseable {
         .orElse(Progress.DONE);
   }
 
-  /** Returns what the load balancers that read the files do not reach. */
+  /**
+   * Returns the instances that the load balancers reading the files cannot reach.
+   */
   public List<Unreached> unreached() {
     return groups().stream()
         .flatMap(group -> group.status().unreached().stream())
@@ -305,20 +313,22 @@ public final class ManagedFiles implements AutoCloseable {
         .toList();
   }
 
-  /** Returns whether a file may show a key, {@code PRODUCT/KEY}, or a program follows it. */
+  /**
+   * Returns whether a file may depend on a key, given as {@code PRODUCT/KEY}, or a program watches it.
+   */
   public boolean shows(String key) {
     return groups().stream().anyMatch(group -> group.shows(key)) || !readers(key).isEmpty();
   }
 
-  /** Returns how far the effects of the last change of a key, {@code PRODUCT/KEY}, are. */
+  /**
+   * Returns the progress in applying the latest change of a key, given as {@code PRODUCT/KEY}.
+   */
   public Progress progress(String key) {
     return groups.progress(key).and(readers.progress(key));
   }
 
   /**
-   * Waits until the files and commands that follow a key are done, and returns its {@link
-   * #progress(String) progress}.
-   *
+   * Waits until the files and commands that depend on a key are done, and returns the key's {@link #progress(String) progress}.
    * @param timeout the longest time to wait
    */
   public Progress await(String key, Duration timeout) throws InterruptedException {
@@ -326,9 +336,8 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Starts no more commands that only rules need, because new settings or the end are near, and
-   * returns whether no command runs, except one that failed before or exceeds its timeout. Files go
-   * on, and their programs reload.
+   * Prepares for new settings or for shutdown: commands that only rules have requested are no longer started. Files are still updated, and their programs are still reloaded.
+   * @return whether no command is running, ignoring commands that failed last time or have exceeded their timeout
    */
   public boolean finish() {
     groups.finish();
@@ -339,7 +348,9 @@ public final class ManagedFiles implements AutoCloseable {
     return groups.all();
   }
 
-  /** Returns the state of the groups with files, as of their last steps. */
+  /**
+   * Returns the status of each group that has files, as of its last step.
+   */
   public List<GroupStatus> status() {
     return groups().stream()
         .map(FileGroup::status)
@@ -347,16 +358,17 @@ public final class ManagedFiles implements AutoCloseable {
         .toList();
   }
 
-  /** Returns which files, and programs that read them, are out of date, and which commands fail. */
+  /**
+   * Returns a problem for each outdated file, outdated program and failing command.
+   */
   public List<Problem> problems() {
     return groups().stream().flatMap(group -> group.status().problems().stream()).toList();
   }
 
   /**
    * Adds the metrics of all files.
-   *
-   * @param plainFailures how many plain files cannot be written
-   * @param plainUpdates how many were written since the start
+   * @param plainFailures the number of plain files that cannot be written
+   * @param plainUpdates the number of writes of plain files since the start
    */
   public void collect(int plainFailures, long plainUpdates, MetricSink sink) {
     Map<GroupStatus.State, Integer> states = new EnumMap<>(GroupStatus.State.class);
@@ -400,7 +412,9 @@ public final class ManagedFiles implements AutoCloseable {
     return groups.stream().map(GroupStatus::counters).mapToLong(count).sum();
   }
 
-  /** Ends running programs, which takes at most 5 s. */
+  /**
+   * Stops the groups and terminates running commands, which takes at most 5 s.
+   */
   @Override
   public void close() {
     synchronized (this) {
@@ -425,13 +439,11 @@ public final class ManagedFiles implements AutoCloseable {
 
   /**
    * The result of {@link #updateOnce}. Immutable.
-   *
-   * @param updated the replaced files
-   * @param failures what failed, one line each
-   * @param warnings failed reloads, which stay pending: the program may not run yet
+   * @param updated the files that were replaced
+   * @param failures one line per failure
+   * @param warnings failed reloads, which stay pending; they are not errors, because the program may not be running yet
    */
   public record Result(List<Path> updated, List<String> failures, List<String> warnings) {
-    /** Copies the lists. */
     public Result {
       updated = List.copyOf(updated);
       failures = List.copyOf(failures);
@@ -440,10 +452,8 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Updates files once, without delays, on the calling thread. For a process that ends soon; the
-   * next one repeats what failed. Does no harm beside a process that keeps the same files.
-   *
-   * @param files see {@link #requireDistinct}
+   * Updates files once on the calling thread, without debouncing. This is for a short-lived process; the next process retries whatever failed. It is safe to call while a daemon manages the same files.
+   * @param files the files, which must pass {@link #requireDistinct}
    */
   public static Result updateOnce(
       List<FileSpec> files, FileStore store, Path confDir, Snapshot snapshot)

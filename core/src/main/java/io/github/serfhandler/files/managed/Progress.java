@@ -1,29 +1,38 @@
 package io.github.serfhandler.files.managed;
 
 /**
- * How far the effects of a change are on this node: files show it, programs have read them, and
- * commands have run. Immutable.
- *
- * @param reason what is not done and why, in one line without configuration, since other nodes show
- *     it; empty if all is done
+ * This node's progress in applying a change. A change is fully applied when the files reflect it, the programs have read the files, and the commands have run. Immutable.
+ * @param reason one line that says what is outstanding and why; it contains no configuration values, because other nodes display it; empty if the change is fully applied
  */
 public record Progress(Stage stage, String reason) {
   /** Nothing is left to do. */
   public static final Progress DONE = new Progress(Stage.DONE, "");
 
-  /** What the effects need, the worst last. */
+  /**
+   * The stages of applying a change, from best to worst.
+   */
   public enum Stage {
-    /** Nothing. */
+    /**
+     * The change is fully applied.
+     */
     DONE,
-    /** Only time: a file is being made, or a command runs or waits for its turn. */
+    /**
+     * The change is in progress: a file is being updated, or a command is running or waiting for its time slot.
+     */
     UNDER_WAY,
-    /** Somebody who publishes a key that a file shows. */
+    /**
+     * A file depends on a key that has not been published.
+     */
     BLOCKED,
-    /** A correction: a file cannot be made, or a command fails. It is retried meanwhile. */
+    /**
+     * A file cannot be updated or a command fails. The work is retried until the cause is fixed.
+     */
     FAILED
   }
 
-  /** Returns the progress of work that only needs time. */
+  /**
+   * Returns the progress of work that is still in progress.
+   */
   public static Progress underWay(String reason) {
     return new Progress(Stage.UNDER_WAY, reason);
   }
@@ -33,7 +42,9 @@ public record Progress(Stage stage, String reason) {
     return new Progress(Stage.FAILED, reason);
   }
 
-  /** Returns the progress of both together: the worse one, or this one if neither is worse. */
+  /**
+   * Combines two results by returning the worse one, or this one if both have the same stage.
+   */
   public Progress and(Progress other) {
     return other.stage.compareTo(stage) > 0 ? other : this;
   }
@@ -43,7 +54,9 @@ public record Progress(Stage stage, String reason) {
     return stage == Stage.DONE;
   }
 
-  /** Returns whether it needs more than time. */
+  /**
+   * Returns whether the work is blocked or has failed.
+   */
   public boolean isStuck() {
     return stage == Stage.BLOCKED || stage == Stage.FAILED;
   }

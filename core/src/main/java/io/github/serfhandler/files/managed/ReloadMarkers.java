@@ -18,8 +18,7 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * The empty files that tell the next process of a pending reload, one for each replaced file of a
- * group. Confined to the thread of the group, except {@link #exist}.
+ * Empty marker files that tell the next process about a pending reload, one for each replaced file of a group. Confined to the group's thread, except for {@link #exist}.
  */
 final class ReloadMarkers {
   private static final String PREFIX = "reload-files-";
@@ -29,7 +28,9 @@ final class ReloadMarkers {
   private final List<Path> markers;
   private volatile boolean exist;
 
-  /** Finds those that an earlier process has left. */
+  /**
+   * Looks for markers that an earlier process left behind.
+   */
   ReloadMarkers(List<FileSpec> specs, FileGroup.Context context) {
     this.context = context;
     this.markers = specs.stream().map(this::marker).toList();
@@ -39,24 +40,30 @@ final class ReloadMarkers {
     this.exist = markers.stream().anyMatch(file -> Files.exists(file, LinkOption.NOFOLLOW_LINKS));
   }
 
-  /** The name depends neither on the command nor on the other files, which a user may correct. */
+  /**
+   * Returns the path of a file's marker. The name depends neither on the command nor on the group's other files, because the user may change those.
+   */
   private Path marker(FileSpec spec) {
     int hash = spec.path().toAbsolutePath().normalize().toString().hashCode();
     return context.ownFolder().resolve(PREFIX + Integer.toHexString(hash));
   }
 
-  /** Commit 67d2ff01 had one marker for each command, with a hash of its arguments in the name. */
+  /**
+   * Renames a marker in the legacy format of commit 67d2ff01, which had one marker per command, named after a hash of its arguments.
+   */
   private void convert(Program reload, Path marker) {
     byte[] arguments = (String.join("\0", reload.argv()) + "\0").getBytes(UTF_8);
     String hash = HexFormat.of().formatHex(Sha256.of(arguments), 0, FIRST_HASH_BYTES);
     try {
       Files.move(marker.resolveSibling(PREFIX + hash), marker, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException e) {
-      // There is none.
+      // There is no legacy marker.
     }
   }
 
-  /** Adds that of a file, unsynced: after a crash of the machine, the program reads it anyway. */
+  /**
+   * Creates the marker of a file. No fsync is needed, because after a machine crash the program reads the file anyway.
+   */
   void add(FileSpec spec) {
     exist = true;
     try {
@@ -67,7 +74,9 @@ final class ReloadMarkers {
     }
   }
 
-  /** Removes all. */
+  /**
+   * Removes all markers.
+   */
   void clear() {
     if (!exist) {
       return;
@@ -82,7 +91,9 @@ final class ReloadMarkers {
     }
   }
 
-  /** Returns whether the next process must reload if this one ends now. Any thread may ask. */
+  /**
+   * Returns whether the next process must reload if this one exits. Thread-safe.
+   */
   boolean exist() {
     return exist;
   }

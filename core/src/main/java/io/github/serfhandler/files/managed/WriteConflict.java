@@ -11,25 +11,23 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when to write a file again that another program has changed. Confined to one thread.
- *
- * <p>Somebody's edit is replaced at once. But the other program may be a second serf-handler, or a
- * tool that writes the file again and again. Each would replace the file of the other for ever,
- * with a reload each time. So the pauses grow:
- *
+ * Decides when to rewrite a file that another program has modified. Confined to one thread.
+ * <p>A manual edit is overwritten immediately. However, the other program may be a second serf-handler or a tool that writes the file repeatedly. The two would then overwrite each other's file forever, with a reload each time. The delay therefore grows:
  * <pre>
- *   change by the other program   1.  2.  3.    4.    5.    ...
- *   written again after           0   0   10 s  20 s  40 s  ... at most 1 h
+ *   change by the other program   1   2   3     4     5     ...
+ *   rewritten after               0   0   10 s  20 s  40 s  ... at most 1 h
  * </pre>
- *
- * <p>It begins anew when the file has stayed as it is for 5 min, and for four times the last pause.
- * A change of the cluster is written without a pause.
+ * <p>The backoff is reset when the file has been left alone for 5 min or four times the last delay, whichever is longer. A change in the cluster is written without this delay.
  */
 final class WriteConflict {
-  /** The number of replacements within a day that are worth a warning. */
+  /**
+   * The number of overwritten edits within one day that triggers a warning.
+   */
   static final int WORTH_A_WARNING = 3;
 
-  /** The commands that keep files. */
+  /**
+   * The serf-handler commands that keep files up to date.
+   */
   private static final List<String> RESIDENT = List.of("agent", "render");
 
   private static final int FREE = 2;
@@ -43,22 +41,30 @@ final class WriteConflict {
   private Duration pause = Duration.ZERO;
   private int count;
 
-  /** The change by another program that was noticed last. */
+  /**
+   * The fingerprint of the last external edit that was noticed.
+   */
   private @Nullable FileFingerprint edit;
 
-  /** Returns whether this change, null for none, was not noticed before. */
+  /**
+   * Records an external edit, or null for none, and returns whether it was not seen before.
+   */
   boolean isNew(@Nullable FileFingerprint found) {
     boolean isNew = found != null && !found.equals(edit);
     edit = found;
     return isNew;
   }
 
-  /** Reports that the file is ours again. */
+  /**
+   * Records that the file has serf-handler's content again.
+   */
   void written() {
     edit = null;
   }
 
-  /** Returns how long to wait before the change that was just noticed is replaced. */
+  /**
+   * Returns how long to wait before overwriting the edit that was just noticed.
+   */
   Duration pause(long now) {
     Long last = replacements.peekLast();
     Duration peace = pause.multipliedBy(4);
@@ -70,7 +76,9 @@ final class WriteConflict {
     return pause;
   }
 
-  /** Reports that the file of another program was replaced. */
+  /**
+   * Records that an external edit was overwritten.
+   */
   void replaced(long now) {
     count++;
     replacements.add(now);
@@ -79,18 +87,24 @@ final class WriteConflict {
     }
   }
 
-  /** Returns whether the last replacements are worth a warning. */
+  /**
+   * Returns whether external edits were overwritten often enough to warrant a warning.
+   */
   boolean isDisputed() {
     return replacements.size() == WORTH_A_WARNING
         && replacements.getLast() - replacements.getFirst() < DAY;
   }
 
-  /** Returns whether another serf-handler keeps files on this machine. */
+  /**
+   * Returns whether another serf-handler process that manages files is running on this machine.
+   */
   static boolean hasOthers() {
     return !otherProcesses().isEmpty();
   }
 
-  /** Returns which other processes of serf-handler run on this machine, for a message. */
+  /**
+   * Describes the other writer for a message, including the IDs of any other serf-handler processes on this machine.
+   */
   static String others() {
     List<Long> found = otherProcesses();
     return found.isEmpty()

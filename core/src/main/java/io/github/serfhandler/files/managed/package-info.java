@@ -1,6 +1,5 @@
 /**
- * Keeps generated files current: renders, validates and replaces them, and then reloads the
- * programs that read them.
+ * Keeps generated files up to date: renders, validates and replaces them, and then reloads the programs that read them.
  */
 @NullMarked
 package io.github.serfhandler.files.managed;

@@ -30,11 +30,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of the Serf agent with its one stream of events. Thread-safe.
- *
- * <p>The stream stays open while handlers are replaced: an agent can crash when a stream's client
- * disconnects (see {@link EventStream}). Events that arrive meanwhile are kept for the next
- * handlers, and those that were handled are remembered.
+ * A connection to the Serf agent with its single event stream. Thread-safe.
+ * <p>The stream stays open while handlers are replaced, because a Serf agent can crash when a stream's client disconnects (see {@link EventStream}). Events that arrive in the meantime are buffered for the next handlers, and the record of handled events is kept for deduplication.
  */
 public final class AgentConnection implements AutoCloseable {
   private static final EventFilter FILTER =
@@ -43,12 +40,16 @@ public final class AgentConnection implements AutoCloseable {
   private static final Duration CLOCK_CHECK_INTERVAL = Duration.ofSeconds(1);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(1);
 
-  /** Discovery pauses at most 2 s in a cluster that changes all the time. */
+  /**
+   * How long an event waits for discovery to see this node's new tags. Discovery pauses for at most 2 s, even under continuous change.
+   */
   private static final Duration TAGS_TIMEOUT = Duration.ofSeconds(3);
 
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** How many events wait for handlers; more wait in the stream. */
+  /**
+   * The maximum number of events buffered for handlers. Further events wait in the stream.
+   */
   private static final int MAX_KEPT = 512;
 
   private final SerfClient client;
@@ -64,49 +65,50 @@ public final class AgentConnection implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable EventStream stream;
 
-  /** Ends the last stream. */
+  /**
+   * The thread that closes the last stream.
+   */
   @GuardedBy("this")
   private @Nullable Thread streamEnd;
 
   @GuardedBy("this")
   private boolean closed;
 
-  /** Events that wait for handlers, without duplicates. The next handlers get what is left. */
+  /**
+   * Deduplicated events that are waiting for handlers. When handlers are replaced, the new ones receive the remaining events.
+   */
   private final Queue<SerfEvent> kept = new ArrayBlockingQueue<>(MAX_KEPT);
 
-  /** Takes over the client, which is closed with this. */
+  /**
+   * Creates a connection that owns the client and closes it in {@link #close}.
+   */
   public AgentConnection(SerfClient client, Logger log) {
     this.client = client;
     this.log = log;
     this.deduplicator = new EventDeduplicator(client::stats, System::nanoTime, counters, log);
   }
 
-  /** Returns the client, for commands. */
   public SerfClient client() {
     return client;
   }
 
   /**
-   * Sets what runs after each member event, on the thread of the events. Serf delays these events
-   * by a second or more, and handlers get the changes of the members from discovery.
+   * Sets the action that runs after each member event, on the event thread. Serf delays these events by a second or more, so handlers receive membership changes from discovery instead.
    */
   public void onMemberEvent(Runnable action) {
     memberAction = action;
   }
 
   /**
-   * Sets who gets each user event before the handlers, also those of the configuration. It must not
-   * wait.
+   * Sets an observer that receives each user event, including configuration events, before the handlers do. It must not block.
    */
   public void onUserEvent(Consumer<UserEvent> action) {
     observer = action;
   }
 
   /**
-   * Sets who gets the payload of each {@link DirectMessages#NAME} at once, before all other events
-   * that wait. Neither action may wait.
-   *
-   * @param connected runs when events begin to arrive, also after an interruption
+   * Sets the receiver of {@link DirectMessages#NAME} payloads, which bypass the buffered events. Neither callback may block.
+   * @param connected runs when the event stream is opened, including after a reconnection
    */
   public void onDirectMessage(Runnable connected, Consumer<byte[]> action) {
     messages = action;
@@ -118,7 +120,9 @@ public final class AgentConnection implements AutoCloseable {
     return counters;
   }
 
-  /** Returns the stream; opens one if there is none. Called by one thread at a time. */
+  /**
+   * Returns the event stream, opening one if necessary. Called by one thread at a time.
+   */
   private EventStream stream() {
     synchronized (this) {
       if (stream != null) {
@@ -136,7 +140,9 @@ public final class AgentConnection implements AutoCloseable {
     return next;
   }
 
-  /** Gives up a stream that has ended by itself. */
+  /**
+   * Discards a stream that has failed.
+   */
   private void drop() {
     EventStream ended;
     synchronized (this) {
@@ -149,9 +155,7 @@ public final class AgentConnection implements AutoCloseable {
   }
 
   /**
-   * Begins to close the stream, if there is one, and returns whether that is done; does not wait.
-   * It takes seconds while the agent runs a script, see {@link EventStream#close}. The next reader
-   * opens another stream.
+   * Starts closing the stream, if there is one, and returns whether closing has finished. Does not block. Closing takes seconds while the Serf agent is running a script; see {@link EventStream#close}. The next reader opens a new stream.
    */
   public synchronized boolean finish() {
     EventStream open = stream;
@@ -170,13 +174,13 @@ public final class AgentConnection implements AutoCloseable {
   public void close() {
     Thread end;
     synchronized (this) {
-      closed = true; // The reader may still run, if the agent hangs.
+      closed = true; // The reader may still be running if the Serf agent hangs.
       boolean unused = finish();
       end = streamEnd;
     }
     try {
       if (end != null) {
-        end.join(); // The stream has a limit of its own.
+        end.join(); // Closing the stream has its own timeout.
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -185,10 +189,7 @@ public final class AgentConnection implements AutoCloseable {
   }
 
   /**
-   * Takes events from the stream to the queues. One thread reads, so that nothing delays the
-   * messages of other nodes; another one waits until this node is ready for an event. If the agent
-   * rejects the stream, for example because it has a new auth key, another one is opened after a
-   * pause.
+   * Moves events from the stream to the handler queues. One thread only reads, so that nothing delays messages from other nodes. A second thread waits until this node is ready for an event and delivers it. If the Serf agent rejects the stream, for example because its auth key has changed, a new stream is opened after a delay.
    */
   final class Reader {
     private final AgentHandlers handlers;
@@ -198,7 +199,9 @@ public final class AgentConnection implements AutoCloseable {
     private volatile boolean keeping;
     private String lastReason = "";
 
-    /** The stream whose events arrive here; null before the first. */
+    /**
+     * The stream being read; null before the first is opened.
+     */
     private @Nullable EventStream current;
 
     /** Why there is no stream; empty if there is one. */
@@ -209,32 +212,39 @@ public final class AgentConnection implements AutoCloseable {
       this.answerDelay = answerDelay;
     }
 
-    /** Starts the threads; without effect after the first call. */
+    /**
+     * Starts the threads. Later calls have no effect.
+     */
     void start() {
       reading.start("handler-events", () -> reading.interruptibly(this::read), log);
       delivering.start("handler-delivery", () -> delivering.interruptibly(this::deliver), log);
     }
 
-    /** Sets whether user events and queries are for the next handlers from now on. */
+    /**
+     * Sets whether user events and queries are buffered for the next set of handlers instead of being delivered.
+     */
     void keepForOthers(boolean keep) {
       keeping = keep;
       delivering.signal();
     }
 
-    /** Returns why no events arrive; empty if they do. Any thread may ask. */
+    /**
+     * Returns why the event stream is unavailable; empty if it is open. Thread-safe.
+     */
     String problem() {
       return problem;
     }
 
-    /** Returns whether no event is kept. */
+    /**
+     * Returns whether the event buffer is empty.
+     */
     boolean hasDeliveredAll() {
       return kept.isEmpty();
     }
 
     /**
-     * Takes no more events; later ones wait in the stream.
-     *
-     * @return false if a thread still waits for an agent that hangs
+     * Stops reading and delivering events. Later events wait in the stream.
+     * @return false if a thread is still blocked on an unresponsive Serf agent
      */
     boolean stop() throws InterruptedException {
       reading.close();
@@ -244,7 +254,9 @@ public final class AgentConnection implements AutoCloseable {
       return !reading.isAlive() && !delivering.isAlive();
     }
 
-    /** Takes the next event, and returns the nanoseconds until the next call. */
+    /**
+     * Reads the next event, and returns the nanoseconds until the next call.
+     */
     private long read() {
       try {
         EventStream open = stream();
@@ -264,7 +276,7 @@ public final class AgentConnection implements AutoCloseable {
         }
         return 0;
       } catch (SerfInterruptedException | SerfClosedException e) {
-        return WorkerThread.NEVER; // This program is stopping; the stream stays open.
+        return WorkerThread.NEVER; // This process is stopping; the stream stays open.
       } catch (SerfException e) {
         drop();
         String reason = String.valueOf(e.getMessage());
@@ -300,7 +312,9 @@ public final class AgentConnection implements AutoCloseable {
       }
     }
 
-    /** Hands over the oldest event, and returns the nanoseconds until the next call. */
+    /**
+     * Delivers the oldest buffered event, and returns the nanoseconds until the next call.
+     */
     private long deliver() {
       SerfEvent event = keeping ? null : kept.peek();
       if (event == null) {
@@ -311,7 +325,7 @@ public final class AgentConnection implements AutoCloseable {
         open = stream;
       }
       if (open == null) {
-        return RETRY_NANOS; // Handlers may want to answer.
+        return RETRY_NANOS; // Handlers need an open stream to send responses.
       }
       try {
         if (!Messages.isInternal(event)) {
@@ -319,7 +333,8 @@ public final class AgentConnection implements AutoCloseable {
         }
         handle(event, open);
       } finally {
-        kept.remove(); // Only now, see hasDeliveredAll().
+        // Remove the event last, so that hasDeliveredAll() stays false until it is queued.
+        kept.remove();
       }
       return 0;
     }
@@ -333,8 +348,7 @@ public final class AgentConnection implements AutoCloseable {
     }
 
     /**
-     * Waits for the pass of discovery after a change of this node's tags: the event may be for the
-     * new role, and scripts look at the tags.
+     * Waits until discovery has seen this node's current tags. The next event may be meant for a new role, and scripts read the tags.
      */
     void awaitOwnTags() {
       try {
@@ -350,7 +364,9 @@ public final class AgentConnection implements AutoCloseable {
       }
     }
 
-    /** Answers a query on the stream that delivered it. */
+    /**
+     * Sends the response to a query on the stream that delivered the query.
+     */
     private void answer(EventStream open, QueryEvent query, Payload answer, String handler) {
       String what = "the answer of " + handler + " to the " + Messages.of(query);
       try {
@@ -358,7 +374,7 @@ public final class AgentConnection implements AutoCloseable {
         try {
           open.respond(query, answer);
         } catch (SerfCommandException | IllegalArgumentException e) {
-          // The client itself rejects an answer that is longer than any request.
+          // IllegalArgumentException means that the client itself rejected a response that exceeds the maximum request size.
           if (e instanceof SerfCommandException command
               && command.reason() != SerfCommandException.Reason.TOO_LARGE) {
             throw e;
@@ -367,8 +383,7 @@ public final class AgentConnection implements AutoCloseable {
           open.respond(query, Payload.ofText("error: " + Messages.tooLong(answer)));
         }
       } catch (SerfException e) {
-        // Serf rejects a second answer of this node, and another process had time for the first.
-        // Nodes ask each other again.
+        // A failure is expected with an answer delay, because Serf rejects this node's second response if another process responded first. Node-to-node queries are retried by their senders.
         boolean isExpected = !answerDelay.isZero() || NodeQueries.contains(query);
         log.log(
             isExpected ? Level.DEBUG : Level.WARNING,
@@ -390,7 +405,9 @@ public final class AgentConnection implements AutoCloseable {
     /** User events and queries that were received again and ignored. */
     final AtomicLong duplicates = new AtomicLong();
 
-    /** Lost connections and overflows, where events are missing. */
+    /**
+     * Lost connections and overflows, during which events may have been missed.
+     */
     final AtomicLong gaps = new AtomicLong();
 
     /** Events lost by an overflow. */

@@ -55,30 +55,35 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The handlers of {@code agent}, each with a {@link HandlerQueue}. The queues of the handlers for
- * the roles of the node are open; the tag {@code role} may change at any time. Confined to the
- * thread that follows the Serf agent, except {@link #deliver} and where noted.
- *
- * <p>From the first pass of discovery on, user events and queries come from the stream of the
- * connection, and member events from comparing the members. The files of a pass are written before
- * its member events.
+ * Dispatches events to the handlers of {@code agent}, each of which has a {@link HandlerQueue}. Only the queues of handlers for the node's current roles are open; the tag {@code role} may change at any time. Confined to the thread that polls the Serf agent, except for {@link #deliver} and where noted.
+ * <p>Delivery starts with the first discovery pass. User events and queries come from the connection's event stream, and member events are derived by comparing member lists. The files of a pass are written before its member events are delivered.
  */
 public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   private static final long STATUS_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The payloads that wait for all handlers together; the heap of {@code agent} has 64 MiB. */
+  /**
+   * The maximum total size of the payloads in all queues. The heap of {@code agent} is 64 MiB.
+   */
   private static final long MAX_BYTES = 8 << 20;
 
-  /** Enough for 256 events of the longest payload that Serf sends by default. */
+  /**
+   * The minimum byte limit of one queue: enough for 256 events with the largest payload that Serf allows by default.
+   */
   private static final long MIN_QUEUE_BYTES = 128 * 1024;
 
-  /** A script ends within three seconds after its interrupt, with everything that it started. */
+  /**
+   * How long to wait for interrupted handlers. A script and its child processes are terminated within three seconds.
+   */
   private static final Duration AFTER_INTERRUPT = Duration.ofMillis(3500);
 
-  /** Enough for files. Commands may take longer; scripts do not wait for them. */
+  /**
+   * How long a script waits for published configuration to be applied. This suffices for files; scripts do not wait for slower commands.
+   */
   private static final Duration PUBLICATION_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Enough for a script that changes the role. Events do not wait longer for a slow one. */
+  /**
+   * How long an event waits for an earlier script that may change the node's role.
+   */
   private static final Duration ROLE_TIMEOUT = Duration.ofSeconds(3);
 
   private static final Delivery.Wait NO_WAIT = (delivery, queue) -> true;
@@ -94,25 +99,39 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   private final Logger log;
   private final Duration stopLimit;
 
-  /** All queues in the order of registration; of equal names the later ones have a number. */
+  /**
+   * All queues by handler name, in order of registration. Duplicate names get a numeric suffix.
+   */
   private final Map<String, HandlerQueue> queues = new LinkedHashMap<>();
 
-  /** The members of the last pass; the same object if neither they nor the view have changed. */
+  /**
+   * The members of the last pass. The object is reused if neither the members nor the view have changed.
+   */
   private volatile Map<String, Member> newest = new HashMap<>();
 
-  /** The last members that these handlers get, once they {@link #finish}; null before. */
+  /**
+   * The members as of {@link #finish}, after which these handlers receive no further changes; null before that.
+   */
   private @Nullable Map<String, Member> finalMembers;
 
-  /** Whether these handlers are the last ones, and had nothing to do at a moment. */
+  /**
+   * Whether these are the last handlers of the process and have been idle at least once during shutdown.
+   */
   private boolean ending;
 
-  /** When a stop no longer waits for handlers, as of {@link System#nanoTime}; null before it. */
+  /**
+   * The {@link System#nanoTime} at which shutdown stops waiting for handlers; null until {@link #stopAt} is called.
+   */
   private @Nullable Long stopTime;
 
-  /** See {@link #answerQueries}. */
+  /**
+   * Responds to node-to-node queries; set by {@link #answerQueries}.
+   */
   private final NodeQueries queries = new NodeQueries();
 
-  /** The last user event with a script, which may change the role; null before the first. */
+  /**
+   * The last user event that was delivered to a script, which may change the role; null before the first.
+   */
   private volatile @Nullable Delivery lastScript;
 
   private volatile boolean agentAnswers;
@@ -120,11 +139,10 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   private boolean closed;
 
   /**
-   * Creates the queues, which wait for the first pass.
-   *
-   * @param agent the connection; the caller closes it after this
-   * @param proxy the handlers; none may be registered any more
-   * @param replica this node's copy of the configuration
+   * Creates the queues, which stay closed until the first pass.
+   * @param agent the connection; the caller closes it after closing this object
+   * @param proxy the handlers; no more may be registered afterwards
+   * @param replica this node's replica of the configuration
    * @param confDir the configuration directory
    */
   public AgentHandlers(
@@ -170,11 +188,12 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     for (Member member : result.members()) {
       members.put(member.name(), member);
     }
-    // If nothing has changed, a queue gets the same map as before and compares nothing.
+    // If nothing has changed, reuse the map, so that the queues need not compare members.
     boolean same = members.equals(newest) && result.view().equals(node.pass.view());
     newest = same ? newest : Collections.unmodifiableMap(members);
     synchronized (node) {
-      node.pass = result; // Afterwards: see pending().
+      // Publish the pass after updating newest, because pending() relies on this order.
+      node.pass = result;
       node.notifyAll();
     }
     List<Handler> handlers = proxy.handlersFor(node.self().roles());
@@ -189,13 +208,11 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Answers queries about services from now on.
-   *
-   * @param pending returns why a file or program does not do yet what a query asks for; empty if
-   *     all do
-   * @param reasons returns the answer to {@link DownReasons#QUERY}; empty for none
-   * @param status returns the answer to the {@link NodeStatus#QUERY} of another node
-   * @param reach returns the answer to a query about what this node sees of others
+   * Starts responding to node-to-node queries about services.
+   * @param pending returns why a file or program does not yet reflect the state that a query asks about; empty if all do
+   * @param reasons returns the response to {@link DownReasons#QUERY}; empty to send none
+   * @param status returns the response to another node's {@link NodeStatus#QUERY}
+   * @param reach returns the response to a query about this node's view of other nodes
    */
   public void answerQueries(
       Function<DrainAckQuery, String> pending,
@@ -234,8 +251,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Waits until the last pass has found these tags of this node, and returns whether it has.
-   *
+   * Waits until a discovery pass has seen the given tags on this node, and returns false on a timeout.
    * @param timeout the longest time to wait
    */
   boolean awaitTags(Map<String, String> tags, Duration timeout) throws InterruptedException {
@@ -299,7 +315,9 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     wanting.forEach(queue -> queue.add(delivery));
   }
 
-  /** Returns the queues of the handlers that the node has now and that want an event. */
+  /**
+   * Returns the queues of the handlers that match the node's current roles and want the event.
+   */
   private List<HandlerQueue> wanting(SerfEvent event) {
     List<Handler> handlers = proxy.handlersFor(node.self().roles());
     return queues.values().stream()
@@ -308,11 +326,8 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Serf itself calls one script after the other, so an event that is sent after one which changes
-   * the role is for the new role. If the node loses the role of a handler meanwhile, those of the
-   * new role get the event, if they want it.
-   *
-   * @param first who has got the event when it came
+   * Returns a precondition that delays an event until an earlier script has finished. Serf runs scripts sequentially, so an event sent after one that changes the role is meant for the new role. If the node loses a handler's role during the wait, the event moves to the handlers of the new role that want it.
+   * @param first the queues that received the event when it arrived
    */
   private Delivery.Wait afterScript(Delivery earlier, List<HandlerQueue> first) {
     Set<HandlerQueue> later = ConcurrentHashMap.newKeySet();
@@ -331,7 +346,9 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     };
   }
 
-  /** Returns why nobody can tell the status of the configuration now; empty if somebody can. */
+  /**
+   * Returns why the configuration handler is too busy to report the configuration status; empty if it is available.
+   */
   private static String delay(List<HandlerQueue> wanting) {
     return wanting.stream()
         .filter(queue -> queue.handler() instanceof ConfigHandler)
@@ -341,7 +358,9 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
         .orElse("");
   }
 
-  /** Delivers published configuration: it is stored before scripts look at the files. */
+  /**
+   * Delivers a configuration update so that it is stored, and the files are written, before other handlers run.
+   */
   private void publish(
       SerfEvent event, List<HandlerQueue> wanting, String self, Delivery.Responder responder) {
     List<HandlerQueue> stores =
@@ -422,7 +441,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns the status of each handler that this node has, or that is still running. Thread-safe.
+   * Returns the status of each handler that matches the node's roles or is still running. Thread-safe.
    */
   public List<HandlerStatus> statuses() {
     List<HandlerStatus> statuses = new ArrayList<>();
@@ -431,9 +450,8 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns which handlers fail, and whether events arrive. Thread-safe.
-   *
-   * @return nothing about events while the Serf agent does not answer at all
+   * Returns problems with failing handlers and with the event stream. Thread-safe.
+   * @return the problems; the event stream is omitted while the Serf agent does not respond at all
    */
   public List<Problem> problems() {
     List<Problem> found = new ArrayList<>();
@@ -452,7 +470,9 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     agentAnswers = false;
   }
 
-  /** Returns the members that each handler knows, by its unique name. */
+  /**
+   * Returns the members last delivered to each handler, keyed by its unique name.
+   */
   private Map<String, Map<String, Member>> known() {
     Map<String, Map<String, Member>> known = new HashMap<>();
     queues.forEach((name, queue) -> known.put(name, queue.known()));
@@ -461,42 +481,38 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Finishes the work, and returns whether that is done; to be called until then. Files, and
-   * answers to other nodes, go on meanwhile. Handlers that ignore their interrupt are not waited
-   * for.
-   *
-   * <p>If others follow with new settings, they get all later events and changes of the members.
-   * Otherwise these handlers get them, as long as one of them still works: a slow one must not make
-   * the others miss events.
-   *
-   * @param last whether no other handlers follow
+   * Drains the handlers and returns whether they are done; call it repeatedly until it returns true. File updates and responses to other nodes continue in the meantime. Handlers that ignore their interrupt are not waited for.
+   * <p>If new handlers with new settings take over, they receive all later events and membership changes. Otherwise these handlers keep receiving them while any of them is busy, so that a slow handler does not make the others miss events.
+   * @param last whether no new handlers take over
    */
   public boolean finish(boolean last) throws InterruptedException {
     reader.keepForOthers(!last);
-    // In this order: an event goes from the reader to the queues.
+    // Check in this order, because an event moves from the reader to the queues.
     if (last && !ending && !(reader.hasDeliveredAll() && isIdle())) {
       return false;
     }
     ending = last;
     finalMembers = finalMembers == null ? newest : finalMembers;
-    // Two readers at once would open two streams.
+    // Stop this reader before the next one starts, because two readers would open two streams.
     return isIdle() && reader.stop() && isIdle();
   }
 
-  /** Lets {@link #close} interrupt the handlers that still work at this time. */
+  /**
+   * Sets the deadline at which {@link #close} interrupts handlers that are still running.
+   */
   public void stopAt(long nanoTime) {
     stopTime = nanoTime;
   }
 
-  /** Returns whether no handler runs or has an event, except those that ignore their interrupt. */
+  /**
+   * Returns whether no handler is running or has a queued event, not counting handlers that ignore their interrupt.
+   */
   boolean isIdle() {
     return queues.values().stream().allMatch(HandlerQueue::isIdle);
   }
 
   /**
-   * Stops taking events and lets the handlers finish within {@link HandlerLimits#stop}, or until
-   * {@link #stopAt}. Then drops the rest, with a warning, interrupts the calls, and writes the last
-   * status. Idempotent.
+   * Stops reading events and lets the handlers finish within {@link HandlerLimits#stop}, or until the deadline set by {@link #stopAt}. Then drops the remaining events with a warning, interrupts running calls, and writes the final status. Idempotent.
    */
   @Override
   public void close() {
@@ -511,7 +527,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
       Thread.currentThread().interrupt();
     }
     for (HandlerQueue queue : queues.values()) {
-      // The next process would not notice that the files have changed.
+      // Without a marker, the next process would not notice that the files have changed.
       if (queue.handler() instanceof ConsumerHandler handler
           && queue.isOpen()
           && !queue.knows(newest)) {
@@ -549,7 +565,9 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     return idle;
   }
 
-  /** The node as the latest pass of discovery has found it. Thread-safe. */
+  /**
+   * The local node as of the latest discovery pass. Thread-safe.
+   */
   private final class LiveNode implements LocalNode {
     private volatile PassResult pass = PassResult.NONE;
 
@@ -592,21 +610,20 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * The limits of handlers in {@code agent}. Immutable.
-   *
-   * @param timeout maximum duration of a call, after which it is interrupted
-   * @param stuckAfter time from the interrupt until the call counts as stuck
-   * @param queue maximum number of user events and queries that wait for one handler; the oldest is
-   *     dropped when it is full
-   * @param answerDelay how long answers wait, so that another process of this node can answer
-   *     first: Serf accepts one answer of a node
-   * @param stop how long a stop waits for running calls and waiting events
+   * The limits for handlers in {@code agent}. Immutable.
+   * @param timeout the maximum duration of a call, after which it is interrupted
+   * @param stuckAfter the time after the interrupt at which a call counts as stuck
+   * @param queue the maximum number of user events and queries queued for one handler; when the queue is full, the oldest is dropped
+   * @param answerDelay how long responses are delayed so that another process on this node can respond first, since Serf accepts only one response per node
+   * @param stop how long shutdown waits for running calls and queued events
    */
   public record HandlerLimits(
       Duration timeout, Duration stuckAfter, int queue, Duration answerDelay, Duration stop) {
     private static final Duration STUCK_AFTER = Duration.ofSeconds(5);
 
-    /** Creates limits where a stop may take as long as one call. */
+    /**
+     * Creates limits whose shutdown timeout equals the timeout of one call.
+     */
     public static HandlerLimits of(Duration timeout, int queue, Duration answerDelay) {
       return new HandlerLimits(timeout, STUCK_AFTER, queue, answerDelay, timeout);
     }

@@ -8,7 +8,9 @@ import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** The calls of one handler that have ended, in the terms of {@link HandlerStatus}. Immutable. */
+/**
+ * Statistics of one handler's completed calls; {@link HandlerStatus} describes the fields. Immutable.
+ */
 record CallHistory(
     Map<Outcome, Long> outcomes,
     int failedInRow,
@@ -20,7 +22,9 @@ record CallHistory(
 
   private static final int MAX_FAILURE_LENGTH = 300;
 
-  /** Returns it with one more call. */
+  /**
+   * Returns a copy that includes one more call.
+   */
   CallHistory with(HandlerCall call) {
     Map<Outcome, Long> counts = new EnumMap<>(Outcome.class);
     counts.putAll(outcomes);
@@ -38,7 +42,9 @@ record CallHistory(
     return SafeText.replace(SafeText.shorten(Messages.of(failure), MAX_FAILURE_LENGTH), ' ');
   }
 
-  /** Returns how many calls have ended so. */
+  /**
+   * Returns the number of calls with the given outcome.
+   */
   long count(Outcome outcome) {
     return outcomes.getOrDefault(outcome, 0L);
   }

@@ -10,25 +10,28 @@ import io.github.serfhandler.handler.Messages;
 import java.time.Duration;
 
 /**
- * A user event or query in the queues of its handlers. Each queue reports its end once. The first
- * answer to a query is sent at once; if there is none, an error is sent after the last handler.
- * Thread-safe.
+ * Tracks one user event or query across the queues of its handlers. Each queue reports completion once. The first response to a query is sent immediately. If no handler responds and one has failed or dropped the query, an error is sent after the last handler. Thread-safe.
  */
 final class Delivery {
-  /** Sends answers to queries. */
+  /**
+   * Sends responses to queries.
+   */
   @FunctionalInterface
   interface Responder {
-    /** Sends the answer of a handler. */
+    /**
+     * Sends the response of a handler.
+     */
     void send(QueryEvent query, Payload answer, String handler);
   }
 
-  /** Waits for something that the handlers need. */
+  /**
+   * A precondition that a handler waits for before it is called.
+   */
   @FunctionalInterface
   interface Wait {
     /**
-     * Returns when it is there, or after some seconds.
-     *
-     * @return false if other queues have got the event in place of this one
+     * Blocks until the precondition holds, or for at most a few seconds.
+     * @return false if the event has moved from this queue to other queues
      */
     boolean run(Delivery delivery, HandlerQueue queue) throws InterruptedException;
   }
@@ -45,7 +48,9 @@ final class Delivery {
   @GuardedBy("this")
   private boolean answered;
 
-  /** Sent if no handler answers; empty for none. */
+  /**
+   * The error response that is sent if no handler responds; empty to send none.
+   */
   @GuardedBy("this")
   private Payload error = Payload.EMPTY;
 
@@ -64,17 +69,23 @@ final class Delivery {
     this.before = before;
   }
 
-  /** Waits until the handler of a queue may be called; returns false if it must not be. */
+  /**
+   * Waits until the queue's handler may be called. Returns false if the handler must skip the event.
+   */
   boolean prepare(HandlerQueue queue) throws InterruptedException {
     return before.run(this, queue);
   }
 
-  /** Waits until all handlers were called, at most so long. */
+  /**
+   * Waits until all handlers have finished or the timeout expires.
+   */
   void await(Duration timeout) throws InterruptedException {
     awaitUntil(System.nanoTime() + timeout.toNanos());
   }
 
-  /** The same, at most until so long after the event came. */
+  /**
+   * Waits until all handlers have finished or the timeout, counted from the event's arrival, expires.
+   */
   void awaitSinceBegin(Duration timeout) throws InterruptedException {
     awaitUntil(begin + timeout.toNanos());
   }
@@ -87,12 +98,16 @@ final class Delivery {
     }
   }
 
-  /** Returns whether all handlers were called. */
+  /**
+   * Returns whether all handlers have finished.
+   */
   synchronized boolean isDone() {
     return open == 0;
   }
 
-  /** One queue has given the event to so many others. */
+  /**
+   * Records that one queue has handed the event over to the given number of other queues.
+   */
   synchronized void moved(int queues) {
     open += queues - 1;
     notifyAll();
@@ -111,16 +126,17 @@ final class Delivery {
   }
 
   /**
-   * Reports that a handler was called.
-   *
-   * @param answersFailure whether it failed, and the sender of a query gets an error
+   * Records that a handler has finished.
+   * @param answersFailure whether the handler failed and the sender of a query should receive an error
    */
   void called(String handler, Payload answer, boolean answersFailure) {
     boolean fails = answersFailure && event instanceof QueryEvent;
     end(handler, answer, fails ? Messages.failedAnswer((QueryEvent) event, node) : Payload.EMPTY);
   }
 
-  /** Reports that the queue of a handler was full. */
+  /**
+   * Records that the event was dropped because a handler's queue was full.
+   */
   void dropped(String handler) {
     end(handler, Payload.EMPTY, Payload.ofText(ConfigMessage.BUSY));
   }
@@ -135,7 +151,7 @@ final class Delivery {
         return;
       }
       sent = answer.isEmpty() && open == 0 ? error : answer;
-      answered = !sent.isEmpty(); // Serf treats an empty answer as none.
+      answered = !sent.isEmpty(); // Serf treats an empty response as no response.
     }
     if (!sent.isEmpty() && event instanceof QueryEvent query) {
       responder.send(query, sent, handler);

@@ -22,22 +22,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Drops user events and queries that the Serf agent delivers a second time. Used by one thread at a
- * time.
- *
- * <p>An agent never sends an event twice. After its restart it does not know what it has sent
- * before, and the other nodes send it the recent user events again. So an event is a duplicate if
- * it came over an earlier connection, with the same Lamport time, name and payload. Serf itself
- * compares these three ({@code handleUserEvent} in {@code serf.go}, 0.9.4).
- *
- * <p>After a restart of all agents the Lamport clocks begin at 1 again, and the same time belongs
- * to another event. After each reconnection the clocks of the agent are therefore compared with the
- * newest events seen: an agent that has joined other nodes and is still behind belongs to a cluster
- * that was restarted, and everything is forgotten. An agent that knows no other node can receive
- * old events only during the first seconds, while they are still gossiped.
- *
- * <p>{@link NodeQueries} are never dropped. Responding twice is harmless, and after a restart they
- * often repeat the time, name and payload of an earlier query.
+ * Drops user events and queries that the Serf agent delivers a second time. Used by one thread at a time.
+ * <p>A running Serf agent never delivers an event twice. After a restart it has forgotten what it delivered, and the other nodes send it the recent user events again. An event is therefore a duplicate if an event with the same Lamport time, name and payload arrived over an earlier connection. Serf compares the same three values ({@code handleUserEvent} in {@code serf.go}, 0.9.4).
+ * <p>After all Serf agents have restarted, the Lamport clocks begin at 1 again, and the same time identifies a different event. After each reconnection, the agent's clocks are therefore compared with the newest events seen. If the agent has joined other nodes and its clocks are still behind, the cluster was restarted, and the history is cleared. An agent that knows no other node can receive old events only during the first seconds, while they are still being gossiped.
+ * <p>{@link NodeQueries} are never dropped. Responding twice is harmless, and after a restart they often repeat the time, name and payload of an earlier query.
  */
 final class EventDeduplicator {
   private static final int MAX_EVENTS = 4096;
@@ -55,7 +43,9 @@ final class EventDeduplicator {
   private final EventCounters counters;
   private final Logger log;
 
-  /** The recent events with the number of their connection, oldest first. */
+  /**
+   * Recent events, oldest first, each with the sequence number of the connection that delivered it.
+   */
   private final Map<EventKey, Integer> recent = new LinkedHashMap<>();
 
   private int recentBytes;
@@ -68,9 +58,8 @@ final class EventDeduplicator {
   private long connectedAt;
 
   /**
-   * Creates one that has seen no event.
-   *
-   * @param agent asks the agent for its clocks; may throw a {@link SerfException}
+   * Creates a deduplicator with an empty history.
+   * @param agent requests the Lamport clocks from the Serf agent; may throw {@link SerfException}
    * @param nanoTime a monotonic clock in nanoseconds
    */
   EventDeduplicator(
@@ -151,7 +140,9 @@ final class EventDeduplicator {
         Level.WARNING, Incident.loss(ProblemCode.EVENTS_LOST, summary, gap.lost() + " " + summary));
   }
 
-  /** Whether other nodes may still be gossiping events of the time before this connection. */
+  /**
+   * Returns whether other nodes may still be gossiping events from before this connection.
+   */
   private boolean isGossiped() {
     return shared && nanoTime.getAsLong() - connectedAt < GOSSIP.toNanos();
   }
@@ -176,9 +167,8 @@ final class EventDeduplicator {
   }
 
   /**
-   * Finds out whether the cluster was restarted, until that is known; to be called now and then.
-   *
-   * @return whether the agent knows no other node
+   * Checks whether the whole cluster was restarted. Call this periodically; it does nothing once the result for the current connection is known.
+   * @return true if the result is still unknown because the Serf agent knows no other node
    */
   boolean checkClocks() {
     if (clocksChecked) {
@@ -199,7 +189,8 @@ final class EventDeduplicator {
             || Long.compareUnsigned(now.queryTime(), newestQuery) <= 0;
     if (!behind) {
       clocksChecked = true;
-    } else if (now.memberTime() > 1) { // It has joined, so that it has the clocks of the others.
+    // The Serf agent has joined other nodes, so its clocks are those of the cluster.
+    } else if (now.memberTime() > 1) {
       clocksChecked = true;
       log.log(Level.INFO, "the Serf cluster was restarted: its Lamport clocks began again");
       recent.clear();

@@ -14,18 +14,15 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Passes user events on at once, so that a published value, or the event of a script, is on all
- * nodes within milliseconds. Gossip, which takes up to a second for the same, brings what gets
- * lost. Thread-safe.
- *
- * <p>Each node that gets an event sends it to those 1, 2, 4, 8, … places behind it in the list of
- * all members. So it reaches each of a thousand nodes in ten steps, wherever it began, and each one
- * gets it from ten others. Serf agents drop what they have got before.
+ * Forwards user events directly to other nodes, so that a published value or a script's event reaches all nodes within milliseconds. Gossip, which takes up to a second, delivers whatever is lost. Thread-safe.
+ * <p>Each node that receives an event forwards it to the members 1, 2, 4, 8, … positions after itself in the member list. An event therefore reaches a thousand nodes in ten hops from any origin, and each node receives it from ten others. Serf agents discard duplicates.
  */
 public final class EventRelay implements SnapshotListener {
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
-  /** More are left to gossip alone, which puts many into one packet. */
+  /**
+   * Events above this rate are left to gossip, which batches many events into one packet.
+   */
   private static final int MAX_EVENTS_PER_SECOND = 50;
 
   private final DirectMessages messages;
@@ -34,7 +31,6 @@ public final class EventRelay implements SnapshotListener {
   private long second;
   private int events;
 
-  /** Creates it. */
   public EventRelay(DirectMessages messages) {
     this(messages, System::nanoTime);
   }
@@ -49,7 +45,9 @@ public final class EventRelay implements SnapshotListener {
     next = after(snapshot.self(), snapshot.catalog().nodes());
   }
 
-  /** Returns the members to which a node passes events on. */
+  /**
+   * Returns the members to which the given node forwards events.
+   */
   static List<Member> after(String self, List<Node> nodes) {
     List<Member> alive =
         nodes.stream()
@@ -64,9 +62,11 @@ public final class EventRelay implements SnapshotListener {
     return next;
   }
 
-  /** Takes an event that has arrived. Does not wait. */
+  /**
+   * Forwards a received event. Does not block.
+   */
   public void received(UserEvent event) {
-    // Agents keep what they may combine for seconds, and a lost digest does no harm.
+    // Skip coalescable events, which Serf agents hold back for seconds anyway, and digests, whose loss is harmless.
     if (!event.coalesce() && !event.name().equals(ConfigEvent.DIGEST.wireName()) && !isTooMuch()) {
       messages.passOn(next, event);
     }

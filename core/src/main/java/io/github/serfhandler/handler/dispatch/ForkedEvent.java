@@ -21,23 +21,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event as Serf passes it to a process that it starts, in the environment and on standard input
- * ({@code invokeEventScript} in {@code invoke.go}, 0.9.4). Immutable.
- *
+ * An event as Serf passes it to an event handler process, in the environment and on standard input ({@code invokeEventScript} in {@code invoke.go}, 0.9.4). Immutable.
  * <p>Serf's format loses information:
- *
  * <ul>
- *   <li>A payload {@code "a\n"} cannot be distinguished from {@code "a"}: one line end is removed.
- *   <li>Names of tags are in upper case, with {@code _} for other characters, see {@link Self#tag}.
- *   <li>Members have no port, status and versions; the status is that after the event. Tags are
- *       ambiguous: a part without {@code =} belongs to the value before it, and {@code \t} and
- *       {@code \n} in names and tags are read as tab and line end. For exact members, ask the
- *       agent.
+ * <li>The payload {@code "a\n"} cannot be distinguished from {@code "a"}, so one trailing newline is removed.
+ * <li>Tag names are in upper case, with {@code _} for special characters; see {@link Self#tag}.
+ * <li>Members have no port, status or versions, so the status is derived from the event type. Tags are ambiguous: a part without {@code =} is appended to the preceding value, and {@code \t} and {@code \n} in names and tags are read as a tab and a newline. For exact member data, ask the Serf agent.
  * </ul>
- *
  * @param event the event; an {@link UnknownEvent} for a type that this version does not know
  * @param self the local node; its name is empty if the environment has none
- * @param notes what was wrong, one line each
+ * @param notes problems found in the input, one line each
  */
 public record ForkedEvent(SerfEvent event, Self self, List<String> notes) {
   /** The maximum size of a payload, in bytes; Serf sends at most 9 KiB. */
@@ -96,7 +89,8 @@ public record ForkedEvent(SerfEvent event, Self self, List<String> notes) {
     }
     String role = environment.getOrDefault("SERF_SELF_ROLE", "");
     if (!role.isEmpty()) {
-      tags.put("role", role); // SERF_TAG_ROLE may be that of a tag ROLE or Role.
+      // Prefer SERF_SELF_ROLE, because SERF_TAG_ROLE may come from a tag named ROLE or Role.
+      tags.put("role", role);
     }
     String name = environment.getOrDefault("SERF_SELF_NAME", "");
     if (name.isEmpty()) {
@@ -114,7 +108,9 @@ public record ForkedEvent(SerfEvent event, Self self, List<String> notes) {
     return name;
   }
 
-  /** Returns an unsigned number; 0 if it is missing or invalid. */
+  /**
+   * Parses a Lamport time as an unsigned number; 0 if the variable is missing or invalid.
+   */
   private static long ltime(Map<String, String> environment, String variable) {
     try {
       return Long.parseUnsignedLong(environment.getOrDefault(variable, "0"));
@@ -187,12 +183,15 @@ public record ForkedEvent(SerfEvent event, Self self, List<String> notes) {
       return null;
     }
     if (!fields[2].isEmpty()) {
-      tags.put("role", unescaped(fields[2])); // Exact, unlike the list of tags.
+      // The role field is unambiguous, unlike the list of tags.
+      tags.put("role", unescaped(fields[2]));
     }
     return new Member(unescaped(fields[0]), Addresses.parse(fields[1]), 0, tags, status);
   }
 
-  /** Returns the tags; null if the text does not begin with one. */
+  /**
+   * Parses a list of tags; null if the text does not begin with {@code KEY=VALUE}.
+   */
   private static @Nullable Map<String, String> tags(String text) {
     Map<String, String> tags = new HashMap<>();
     if (text.isEmpty()) {

@@ -33,29 +33,26 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of one handler, and its calls, one at a time. Thread-safe.
- *
- * <p>User events and queries wait in a bounded queue; when it is full, the oldest is dropped.
- * Members do not wait: the queue keeps the {@link KnownMembers members that its handler knows} and
- * the newest ones, and delivers the difference. So nothing can overflow, and changes that cancel
- * each other out are not delivered. Member events and others take turns.
- *
- * <p>Each queue has one thread, which ends when it is idle. A call that takes too long is
- * interrupted. If it ignores that, only this handler waits.
+ * Queues the events of one handler and calls the handler for one event at a time. Thread-safe.
+ * <p>User events and queries wait in a bounded queue; when it is full, the oldest is dropped. Member events are not queued. Instead, the queue keeps the {@link KnownMembers members last delivered to the handler} and the latest members, and delivers the difference. Member events therefore cannot overflow, and changes that cancel each other out are not delivered. When both kinds are pending, member events alternate with the others.
+ * <p>Each queue has one thread, which exits when idle. A call that exceeds its timeout is interrupted. If it ignores the interrupt, only this handler is blocked.
  */
 final class HandlerQueue {
   private static final long KEEP_SECONDS = 10;
 
-  /** How long a call may take before others are told that they wait for it. */
+  /**
+   * How long a call may run before {@link #delay} reports the handler as busy.
+   */
   private static final Duration PATIENCE = Duration.ofSeconds(1);
 
-  /** Each used page costs memory, but libraries of users need some depth. */
+  /**
+   * The stack size of a handler thread. Every touched page costs memory, but users' libraries need some depth.
+   */
   private static final long STACK_BYTES = 512 * 1024;
 
   /**
-   * What all queues share.
-   *
-   * @param maxBytes of the payloads that wait for one handler
+   * The dependencies that all queues share.
+   * @param maxBytes the maximum total size of the payloads queued for one handler
    */
   record Context(HandlerLimits limits, long maxBytes, LocalNode node, Logger log) {}
 
@@ -74,7 +71,9 @@ final class HandlerQueue {
   private final Handler handler;
   private final Context context;
 
-  /** One waiting task is enough, since {@link #work} makes all calls. */
+  /**
+   * Runs the handler's thread. One pending task is enough, because {@link #work} drains the whole queue.
+   */
   private final ThreadPoolExecutor executor =
       new ThreadPoolExecutor(
           1,
@@ -97,7 +96,9 @@ final class HandlerQueue {
   @GuardedBy("this")
   private long dropped;
 
-  /** Whether an event was dropped since the queue was empty. */
+  /**
+   * Whether an event has been dropped since the queue was last empty.
+   */
   @GuardedBy("this")
   private boolean overflowed;
 
@@ -137,11 +138,14 @@ final class HandlerQueue {
     return thread;
   }
 
-  /** Starts the thread, if it is not running; after a failure, the next event or pass does it. */
+  /**
+   * Starts the thread unless it is running. If that fails, the next event or pass retries.
+   */
   private void start() {
     try {
       executor.execute(this::work);
-    } catch (OutOfMemoryError e) { // Also if the process may have no more threads.
+    // This error also means that the process has reached its thread limit.
+    } catch (OutOfMemoryError e) {
       log(Level.ERROR, " cannot start and gets its events later: " + e.getMessage());
     }
   }
@@ -151,7 +155,9 @@ final class HandlerQueue {
     return members.areFollowed();
   }
 
-  /** Repeats the last member event if it failed; otherwise only the next change would. */
+  /**
+   * Retries the last member event if it failed. Otherwise it would be retried only with the next change.
+   */
   void repeatFailed() {
     synchronized (this) {
       if (current != null || !members.repeatFailed()) {
@@ -161,22 +167,27 @@ final class HandlerQueue {
     start();
   }
 
-  /** Returns whether the handler has handled the change to these members, without a failure. */
+  /**
+   * Returns whether the handler has successfully processed the change to the given members.
+   */
   synchronized boolean knows(Map<String, Member> newest) {
     return members.are(newest);
   }
 
   /**
-   * Returns the members after the last member event of the handler; empty if the queue is closed.
+   * Returns the members as of the handler's last member event; empty if the queue is closed.
    */
   synchronized Map<String, Member> known() {
     return members.known();
   }
 
-  /** Opens the queue if it is closed, and delivers what has changed in these members. */
+  /**
+   * Opens the queue if it is closed, and schedules member events for any changes in the given members.
+   */
   void update(Map<String, Member> newest) {
     synchronized (this) {
-      if (!members.follow(newest) && isIdle()) { // Otherwise its thread may have failed to start.
+      // If work is pending, call start() anyway, because the thread may have failed to start earlier.
+      if (!members.follow(newest) && isIdle()) {
         return;
       }
     }
@@ -184,14 +195,15 @@ final class HandlerQueue {
   }
 
   /**
-   * Closes the queue because the node no longer has the role; the handler still gets what waits.
-   * When the queue opens again, its handler gets all members as joined.
+   * Closes the queue because the node has lost the handler's role. Events that are already queued are still delivered. When the queue reopens, the handler receives all members as joined.
    */
   synchronized void close() {
     members.forget();
   }
 
-  /** Drops everything that waits, at the end of the process, and returns the number of events. */
+  /**
+   * Drops all queued events at shutdown, and returns their number.
+   */
   synchronized int stop() {
     int count = waiting.size();
     waiting.clear();
@@ -240,7 +252,9 @@ final class HandlerQueue {
     }
   }
 
-  /** Returns its state; empty if the node does not have the role and no call is running. */
+  /**
+   * Returns the handler's status; empty if the node does not have the role and no call is running.
+   */
   synchronized Optional<HandlerStatus> status() {
     Call call = current;
     if (!isOpen() && call == null) {
@@ -305,8 +319,7 @@ final class HandlerQueue {
   }
 
   /**
-   * Returns what keeps the handler from other events for more than a second; empty if nothing does.
-   * Equal on all nodes with the same fault, so without times.
+   * Describes the call that has been blocking the handler for more than a second; empty if there is none. The text contains no times, so that it is identical on all nodes with the same fault.
    */
   synchronized String delay() {
     Call call = current;
@@ -318,7 +331,9 @@ final class HandlerQueue {
             handler.name(), call.stuck ? "hangs in" : "still works on", Messages.of(call.event));
   }
 
-  /** Returns whether nothing runs or waits, or the running call ignores its interrupt. */
+  /**
+   * Returns whether nothing is running or pending. A stuck call, which ignores its interrupt, also counts as idle.
+   */
   synchronized boolean isIdle() {
     return current == null ? waiting.isEmpty() && newMembers() == null : current.stuck;
   }
@@ -329,9 +344,8 @@ final class HandlerQueue {
   }
 
   /**
-   * Waits until nothing runs or waits.
-   *
-   * @return false after the timeout, and at once if the running call ignores its interrupt
+   * Waits until nothing is running or pending.
+   * @return false after the timeout, or immediately if the running call ignores its interrupt
    */
   synchronized boolean awaitIdle(Duration timeout) throws InterruptedException {
     long end = System.nanoTime() + timeout.toNanos();
@@ -352,7 +366,9 @@ final class HandlerQueue {
     }
   }
 
-  /** Makes calls until nothing waits. */
+  /**
+   * Calls the handler until no events are pending.
+   */
   private void work() {
     while (true) {
       Delivery delivery;
@@ -376,7 +392,8 @@ final class HandlerQueue {
     try {
       return delivery.prepare(this);
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // The call ends at once, too.
+      // With the interrupt flag set, the call ends immediately too.
+      Thread.currentThread().interrupt();
       return true;
     }
   }
@@ -384,7 +401,7 @@ final class HandlerQueue {
   private void deliverMembers(KnownMembers.Change change) {
     List<MemberEvent> events = MemberDifference.between(change.before(), change.after());
     if (events.isEmpty() && handler instanceof ConsumerHandler) {
-      // The view may have changed alone, when the mass-loss guard stops to retain an instance.
+      // The view can change without a membership change, when the mass-loss guard releases an instance.
       events = List.of(new MemberEvent(MemberEvent.Type.UPDATE, List.of()));
     }
     boolean failed = false;
@@ -394,7 +411,8 @@ final class HandlerQueue {
           return;
         }
       }
-      failed = call(event, null); // The next member event repeats what failed.
+      // Only the last result matters, because each member event retries what failed before.
+      failed = call(event, null);
     }
     synchronized (this) {
       members.delivered(change, failed);
@@ -402,7 +420,9 @@ final class HandlerQueue {
     }
   }
 
-  /** Calls the handler, without a delivery for a member event; returns whether it failed. */
+  /**
+   * Calls the handler and returns whether the call failed. For a member event, {@code delivery} is null.
+   */
   private boolean call(SerfEvent event, @Nullable Delivery delivery) {
     Call call = new Call(event);
     synchronized (this) {
@@ -418,7 +438,8 @@ final class HandlerQueue {
       calls = calls.with(result);
       notifyAll();
     }
-    unused = Thread.interrupted(); // The call may have ended at the moment of its interrupt.
+    // Clear an interrupt that may have arrived just as the call ended.
+    unused = Thread.interrupted();
     log(event, result);
     if (delivery != null) {
       delivery.called(handler.name(), result.answer(), result.answersFailure(handler));
@@ -426,7 +447,9 @@ final class HandlerQueue {
     return result.failed();
   }
 
-  /** Runs a short task after a delay, unless the result is cancelled before. */
+  /**
+   * Runs a short task after a delay, unless the returned future is cancelled first.
+   */
   private static Future<?> after(Duration delay, Runnable task) {
     CompletableFuture<Void> end =
         new CompletableFuture<Void>()
@@ -440,7 +463,7 @@ final class HandlerQueue {
     if (call.failed()) {
       level = Level.WARNING;
     } else if (!(event instanceof MemberEvent) && !Messages.isRoutine(event)) {
-      level = Level.INFO; // Somebody sent this event and looks for its result.
+      level = Level.INFO; // A user sent this event and will look for its result in the log.
     }
     context.log().log(level, Messages.of(event) + ": " + Messages.of(call));
     Throwable failure = call.failure().orElse(null);

@@ -8,23 +8,22 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The state of a handler of {@code agent}, with numbers since the start. Immutable.
- *
- * @param name its name, which another one may share
- * @param state what it does now
- * @param since the start of the current call, as ISO 8601; empty if none is running
- * @param waiting events that wait for it
- * @param handled calls that succeeded
- * @param notHandled calls that had nothing to do
- * @param failed calls that failed
- * @param timedOut calls that were interrupted at their timeout
- * @param failedInRow the last calls, as far as they failed or timed out
- * @param dropped events that were dropped because too many waited
- * @param answers answers to queries
+ * The status of one handler of {@code agent}, with counters since the process started. Immutable.
+ * @param name the handler's name, which need not be unique
+ * @param state the handler's current state
+ * @param since the start of the current call in ISO 8601 format; empty if none is running
+ * @param waiting the number of queued events
+ * @param handled the number of successful calls
+ * @param notHandled the number of calls for events that the handler does not handle
+ * @param failed the number of failed calls
+ * @param timedOut the number of calls that were interrupted at their timeout
+ * @param failedInRow the number of consecutive calls, up to the latest, that failed or timed out
+ * @param dropped the number of events dropped because the queue was full
+ * @param answers the number of responses to queries
  * @param lastMillis the duration of the last call
  * @param lastOutcome how the last call ended; empty before the first
- * @param lastFailure why the last call that failed did so; empty if none has
- * @param isTooSlow whether events were dropped since it last had none
+ * @param lastFailure the reason for the most recent failure; empty if no call has failed
+ * @param isTooSlow whether events have been dropped since the queue was last empty
  */
 public record HandlerStatus(
     String name,
@@ -42,25 +41,36 @@ public record HandlerStatus(
     String lastOutcome,
     String lastFailure,
     boolean isTooSlow) {
-  /** From then on it is no single event that a handler cannot handle. */
+  /**
+   * The number of consecutive failures that points to a broken handler and not to a single bad event.
+   */
   private static final int AGAIN_AND_AGAIN = 3;
 
-  /** What a handler does. */
+  /**
+   * The execution state of a handler.
+   */
   public enum State {
-    /** It waits for an event. */
+    /**
+     * The handler is waiting for an event.
+     */
     IDLE,
-    /** It handles one. */
+    /**
+     * The handler is processing an event.
+     */
     RUNNING,
-    /** It ignored its interrupt, and gets no other event until it ends. */
+    /**
+     * The handler ignored its interrupt, and receives no further events until the call returns.
+     */
     STUCK;
 
-    /** Returns the word in {@code handlers.json}. */
+    /**
+     * Returns the name of this state in {@code handlers.json}.
+     */
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** Returns what is wrong with it. */
   List<Problem> problems() {
     List<Problem> found = new ArrayList<>(0);
     String handler = "the handler " + name;

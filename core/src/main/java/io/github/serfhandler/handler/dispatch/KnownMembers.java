@@ -7,40 +7,46 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members that one handler knows, and the newest ones; it gets the difference. Not thread-safe.
- *
- * <p>Maps are compared by identity: unchanged members are the same object, and another object with
- * the same members is a change.
+ * Tracks the members last delivered to one handler and the latest members, so that the handler receives the difference. Not thread-safe.
+ * <p>Maps are compared by identity. Callers pass the same object for unchanged members, and a different object counts as a change even if it is equal.
  */
 @SuppressWarnings("ReferenceEquality")
 final class KnownMembers {
-  /** What the handler has to be told. */
+  /**
+   * A membership change that has to be delivered to the handler.
+   */
   record Change(Map<String, Member> before, Map<String, Member> after) {}
 
   private final boolean outlastsProcess;
 
-  /** Those after its last member event. */
+  /**
+   * The members as of the handler's last member event.
+   */
   private Map<String, Member> known;
 
-  /** Null while the node does not have the role of the handler. */
+  /**
+   * The latest members; null while the node does not have the handler's role.
+   */
   private @Nullable Map<String, Member> newest;
 
-  /** Whether its last member event failed. */
+  /**
+   * Whether the handler's last member event failed.
+   */
   private boolean hasFailed;
 
   /**
-   * Creates them for a node without the role.
-   *
-   * @param known the members that an earlier process has delivered to the handler
-   * @param outlastsProcess whether the handler still knows those, as a script with its files does;
-   *     otherwise it gets all members that are alive as joined
+   * Creates a tracker in the state in which the node does not have the handler's role.
+   * @param known the members that an earlier process delivered to the handler
+   * @param outlastsProcess whether the handler's state survives a restart, as the files of a script do; otherwise the handler receives all live members as joined
    */
   KnownMembers(Map<String, Member> known, boolean outlastsProcess) {
     this.known = known;
     this.outlastsProcess = outlastsProcess;
   }
 
-  /** The node has the role, and sees these members. Returns whether that is new. */
+  /**
+   * Records that the node has the handler's role and sees the given members. Returns whether they differ from the previous call.
+   */
   boolean follow(Map<String, Member> members) {
     if (newest == null && !outlastsProcess) {
       known = new HashMap<>(known);
@@ -53,25 +59,34 @@ final class KnownMembers {
     return isNew;
   }
 
-  /** The node has lost the role. If it gets it again, all members are new. */
+  /**
+   * Records that the node has lost the handler's role. If it regains the role, all members are delivered as joined.
+   */
   void forget() {
     if (newest != null) {
       newest = null;
-      known = new HashMap<>(); // Not the map of a call that is running: see delivered().
+      // Use a new map, so that delivered() can tell that a running call is obsolete.
+      known = new HashMap<>();
     }
   }
 
-  /** Returns whether the node has the role. */
+  /**
+   * Returns whether the node has the handler's role.
+   */
   boolean areFollowed() {
     return newest != null;
   }
 
-  /** Returns what the handler does not know yet; null for nothing. */
+  /**
+   * Returns the change that has not been delivered yet; null if there is none.
+   */
   @Nullable Change change() {
     return newest == null || newest == known ? null : new Change(known, newest);
   }
 
-  /** The handler has got a change; it counts unless the role was lost meanwhile. */
+  /**
+   * Records that a change was delivered. The known members are not updated if the role was lost in the meantime.
+   */
   void delivered(Change change, boolean failed) {
     hasFailed = failed;
     if (known == change.before) {
@@ -79,7 +94,9 @@ final class KnownMembers {
     }
   }
 
-  /** Makes a change that failed a change again, and returns whether there was one. */
+  /**
+   * Marks the last change as pending again if it failed, and returns whether it did.
+   */
   boolean repeatFailed() {
     if (!hasFailed) {
       return false;
@@ -89,12 +106,16 @@ final class KnownMembers {
     return true;
   }
 
-  /** Returns whether the handler has handled the change to these members, without a failure. */
+  /**
+   * Returns whether the handler has successfully processed the change to the given members.
+   */
   boolean are(Map<String, Member> members) {
     return known == members && !hasFailed;
   }
 
-  /** Returns those after its last member event; empty without the role. */
+  /**
+   * Returns the members as of the handler's last member event; empty if the node does not have the role.
+   */
   Map<String, Member> known() {
     return newest == null ? Map.of() : known;
   }

@@ -12,12 +12,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the member events that lead from one state of the members to another.
- *
- * <p>There is at most one event of each type, in this order: join, update, leave, failed, reap. New
- * members come first, so that a list of servers does not become empty when one node replaces
- * another. Members are sorted by name, in their new state; one that the agent has forgotten has its
- * old state with {@link MemberStatus#NONE}.
+ * Computes the member events that lead from one member list to another.
+ * <p>There is at most one event of each type, in this order: join, update, leave, failed, reap. Joins come first, so that a list of servers does not become empty when one node replaces another. The members of an event are sorted by name and have their new state. A member that the Serf agent no longer lists has its old data and the status {@link MemberStatus#NONE}.
  */
 public final class MemberDifference {
   private static final List<MemberEvent.Type> ORDER =
@@ -40,7 +36,9 @@ public final class MemberDifference {
 
   private MemberDifference() {}
 
-  /** Returns the events between two states, each by name. */
+  /**
+   * Returns the events between two member lists, which are keyed by node name.
+   */
   public static List<MemberEvent> between(Map<String, Member> before, Map<String, Member> after) {
     Map<MemberEvent.Type, List<Member>> changed = new EnumMap<>(MemberEvent.Type.class);
     for (Member now : after.values()) {
@@ -96,7 +94,7 @@ public final class MemberDifference {
       case ALIVE -> Presence.ALIVE;
       case LEAVING, LEFT -> Presence.LEFT;
       case FAILED -> Presence.FAILED;
-      // Also for an unknown status of a newer Serf.
+      // NONE also stands for an unknown status from a newer Serf version.
       case NONE -> Presence.UNKNOWN;
     };
   }

@@ -21,8 +21,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Saves the members that the handlers know, so that the next process can deliver what changed
- * meanwhile. Confined to one thread.
+ * Persists the members last delivered to each handler, so that the next process can deliver the changes that happened in between. Confined to one thread.
  */
 final class MembersFile {
   private static final String NAME = "members.json";
@@ -72,20 +71,18 @@ final class MembersFile {
   }
 
   /**
-   * Writes the file if anything has changed. Waits so long after each time that this takes at most
-   * 2 % of a core, also in a large cluster that always changes.
-   *
-   * @param known the members by handler; the same object for all handlers that know the newest
-   * @param last whether to write without a wait, since the process ends
+   * Writes the file if anything has changed. Writes are throttled to at most 2% of a core, even in a large cluster that changes constantly.
+   * @param known the members by handler; all handlers that are up to date share the same map object
+   * @param last whether to bypass the throttle because the process is exiting
    */
   void write(Map<String, Map<String, Member>> known, boolean last) {
     long start = System.nanoTime();
     boolean waits = !last && start - nextWrite < 0;
-    if (waits || known.isEmpty()) { // Empty before the first pass.
+    if (waits || known.isEmpty()) { // The map is empty before the first pass.
       return;
     }
     if (known.equals(written)) {
-      written = known; // The same objects are compared fast the next time.
+      written = known; // Keeping the same objects makes the next comparison fast.
       return;
     }
     IdentityHashMap<Map<String, Member>, List<String>> handlers = new IdentityHashMap<>();

@@ -21,14 +21,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the handlers of a node for one event, one after the other, and collects the results.
- *
- * <p>Each handler has a daemon thread, which is interrupted at the timeout. If it ignores the
- * interrupt, it is left behind, and the next handler runs beside it. For a query all handlers run,
- * as in Serf, and the first answer that is not empty is sent.
+ * Runs the handlers of a node sequentially for one event, and collects the results.
+ * <p>Each handler runs on a daemon thread, which is interrupted at the timeout. If it ignores the interrupt, it is abandoned, and the next handler runs concurrently with it. For a query, all handlers run, as in Serf, and the first non-empty response is sent.
  */
 public final class OneShotRun {
-  /** The time to end after an interrupt; a script needs up to 3 s to end its processes. */
+  /**
+   * How long a handler has to return after an interrupt. A script needs up to 3 s to terminate its processes.
+   */
   public static final Duration INTERRUPT_TIMEOUT = Duration.ofSeconds(4);
 
   /** Serf keeps only the last bytes that a process prints ({@code maxBufSize}, Serf 0.9.4). */
@@ -37,12 +36,11 @@ public final class OneShotRun {
   private OneShotRun() {}
 
   /**
-   * The results of an event. Immutable.
-   *
+   * The results of handling one event. Immutable.
    * @param event the event
    * @param roles the roles of this node
-   * @param calls the calls in their order; empty if no handler is registered for the roles
-   * @param answer the answer to a query; empty for none
+   * @param calls the calls in order; empty if no handler is registered for the roles
+   * @param answer the response to a query; empty if there is none
    * @param warnings further problems, one per line
    */
   public record Report(
@@ -79,14 +77,15 @@ public final class OneShotRun {
     }
 
     /**
-     * Returns whether the process should exit as failed. With an answer it must not: Serf ignores
-     * the output of a failed process ({@code invokeEventScript} in {@code invoke.go}).
+     * Returns whether the process should exit with a failure status. It must not do so if there is a response, because Serf ignores the output of a failed process ({@code invokeEventScript} in {@code invoke.go}).
      */
     public boolean endsAsFailed() {
       return failed() && answer.isEmpty();
     }
 
-    /** Returns the level of the log line. */
+    /**
+     * Returns the level at which to log the {@link #summary}.
+     */
     public Level level() {
       if (failed()) {
         return Level.WARNING;
@@ -125,11 +124,10 @@ public final class OneShotRun {
 
   /**
    * Runs the handlers.
-   *
-   * @param timeout maximum duration of a call, unless the handler has its own
-   * @param interruptTimeout how long to wait after an interrupt, see {@link #INTERRUPT_TIMEOUT}
-   * @param answerLimit the agent's {@code query_response_size_limit}, in bytes
-   * @throws InterruptedException if the thread was interrupted; the running handler is interrupted
+   * @param timeout the maximum duration of a call, unless the handler has its own
+   * @param interruptTimeout how long to wait after an interrupt; see {@link #INTERRUPT_TIMEOUT}
+   * @param answerLimit the Serf agent's {@code query_response_size_limit}, in bytes
+   * @throws InterruptedException if the thread was interrupted; the running handler is interrupted too
    */
   public static Report run(
       SerfHandlerProxy proxy,
@@ -147,7 +145,9 @@ public final class OneShotRun {
     return report(event, node, handlers, calls, answerLimit);
   }
 
-  /** Creates the report of these calls, with the answer to a query. */
+  /**
+   * Builds the report for the given calls and, for a query, selects the response.
+   */
   public static Report report(
       SerfEvent event,
       LocalNode node,
@@ -179,9 +179,7 @@ public final class OneShotRun {
   }
 
   /**
-   * Returns the maximum size of an answer. Serf limits its whole message ({@code checkResponseSize}
-   * in {@code event.go}, 0.9.4). Without the answer, that has up to 49 bytes and the name of the
-   * node, with two more bytes for a name of 32 bytes or more.
+   * Returns the maximum size of a response payload. Serf's limit applies to the whole message ({@code checkResponseSize} in {@code event.go}, 0.9.4). The overhead is up to 49 bytes plus the node name, and two more bytes if the name has 32 bytes or more.
    */
   private static int maxAnswer(int limit, String self) {
     int name = self.getBytes(StandardCharsets.UTF_8).length;
@@ -215,7 +213,9 @@ public final class OneShotRun {
             Duration.ofNanos(System.nanoTime() - begin));
   }
 
-  /** {@link Thread#join(long)} would wait for ever for 0. */
+  /**
+   * Returns at least 1, because {@link Thread#join(long)} waits forever for 0.
+   */
   private static long millis(Duration duration) {
     return Math.max(1, TimeUnit.MILLISECONDS.convert(duration));
   }

@@ -1,8 +1,5 @@
 /**
- * Delivers Serf's events to handlers. In {@code agent}, {@link
- * io.github.serfhandler.handler.dispatch.AgentHandlers} has a queue for each handler; in {@code
- * event}, {@link io.github.serfhandler.handler.dispatch.OneShotRun} calls the handlers for the one
- * event that Serf has started the process for.
+ * Delivers Serf events to handlers. Under {@code agent}, {@link io.github.serfhandler.handler.dispatch.AgentHandlers} keeps a queue for each handler. Under {@code event}, {@link io.github.serfhandler.handler.dispatch.OneShotRun} calls the handlers for the single event for which Serf started the process.
  */
 @NullMarked
 package io.github.serfhandler.handler.dispatch;

@@ -21,9 +21,13 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The endpoints of Consul's API about this node, the members and the datacenters. Thread-safe. */
+/**
+ * The Consul API endpoints that describe this node, the members and the datacenters. Thread-safe.
+ */
 final class AgentEndpoints {
-  /** Clients that need a newer Consul than this would ask for what serf-handler does not have. */
+  /**
+   * The Consul version reported to clients. With a newer one, clients would request features that serf-handler lacks.
+   */
   private static final String CONSUL_VERSION = "1.16.0";
 
   private static final int CONSUL_PORT = 8300;
@@ -32,8 +36,7 @@ final class AgentEndpoints {
 
   /**
    * Creates the endpoints.
-   *
-   * @param present returns the data, or fails before the first snapshot
+   * @param present returns the current catalog, or throws before the first snapshot
    */
   AgentEndpoints(Supplier<CatalogData> present) {
     this.present = present;
@@ -42,7 +45,7 @@ final class AgentEndpoints {
   void addTo(HttpServer server) {
     server.route("GET", "/v1/agent/self", plain(AgentEndpoints::self));
     server.route("GET", "/v1/agent/members", this::members);
-    // Consul answers these without a token, and clients ask for them to see whether it runs.
+    // Consul serves these without a token, and clients use them to check that it is running.
     server.openRoute("GET", "/v1/status/leader", plain((data, out) -> out.quoted(leader(data))));
     server.openRoute(
         "GET",
@@ -54,7 +57,9 @@ final class AgentEndpoints {
         plain((data, out) -> ResponseWriter.texts(out, data.names())));
   }
 
-  /** Writes the answer to a request without parameters. */
+  /**
+   * Writes the response body for a request without parameters.
+   */
   private interface Writer {
     void write(CatalogData data, Utf8Buffer out);
   }
@@ -128,7 +133,9 @@ final class AgentEndpoints {
         .now();
   }
 
-  /** Returns an address for clients that want to see a leader: Serf has none. */
+  /**
+   * Returns the address of a live member as a stand-in leader. Serf has no leader, but some clients require one.
+   */
   private static String leader(CatalogData data) {
     for (Member member : data.snapshot().catalog().members()) {
       if (member.status() == MemberStatus.ALIVE && member.addr() != null) {

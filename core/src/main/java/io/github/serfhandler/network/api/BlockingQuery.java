@@ -10,11 +10,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 
 /**
- * How long a request waits for news. Immutable.
- *
- * @param index the index that the client knows; 0 to answer at once
- * @param max the maximum time, with a random part so that clients do not come back together
- * @param request takes the place among those that wait
+ * The parameters of a Consul blocking query, which waits until its result changes. Immutable.
+ * @param index the last index that the client has seen; 0 to respond immediately
+ * @param max the maximum wait, including random jitter so that clients do not all return at once
+ * @param request the request, through which the query is registered as waiting
  */
 public record BlockingQuery(long index, Duration max, ServerRequest request) {
   private static final Duration DEFAULT = Duration.ofMinutes(5);
@@ -52,12 +51,16 @@ public record BlockingQuery(long index, Duration max, ServerRequest request) {
         index.isEmpty() ? 0 : Long.parseLong(index), wait.plusNanos(random), request);
   }
 
-  /** Returns the same one for another index. */
+  /**
+   * Returns a copy with a different index.
+   */
   BlockingQuery withIndex(long other) {
     return new BlockingQuery(other, max, request);
   }
 
-  /** Starts to wait, see {@link WaitingRequests#start}. */
+  /**
+   * Registers the request as waiting; see {@link WaitingRequests#start}.
+   */
   CompletableFuture<Boolean> start(Duration longest) {
     return request.waiting().start(request.sender(), longest);
   }

@@ -34,8 +34,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * A snapshot in the form of Consul's catalog: each product is a datacenter. Immutable, except that
- * it keeps answers which may be asked for again.
+ * A snapshot in the form of Consul's catalog, in which each product is a datacenter. Immutable, except for a cache of responses.
  */
 final class CatalogData {
   private static final long MAX_KEPT_BYTES = 2 * 1024 * 1024;
@@ -45,23 +44,24 @@ final class CatalogData {
   private static final String ALIVE = "Agent alive and reachable";
   private static final Weights EVEN = new Weights(1, 1);
 
-  /** The note of an instance whose node has not said why. */
+  /**
+   * The check output for an instance whose node has given no reason.
+   */
   private static final String DOWN = "out of service: a check on its node fails, or it is drained";
 
   private static final String ALL_DOWN =
       "all instances of this service are out of service, so none is left out";
 
   /**
-   * What an answer depends on. Two requests with equal keys get the same answer.
-   *
+   * The cache key of a response. Requests with equal keys get the same response.
    * @param datacenter the key of the datacenter
-   * @param path which data of it
-   * @param passing whether only instances are shown whose checks all pass
-   * @param near whether the answer is sorted by distance
-   * @param cached whether the answer says that it comes from a cache
-   * @param tags those that each instance must have
+   * @param path the request path
+   * @param passing whether only instances whose checks all pass are included
+   * @param near whether the result is sorted by distance
+   * @param cached whether the response has headers that mark it as cached
+   * @param tags the tags that each instance must have
    * @param nodeMeta the metadata that each node must have
-   * @param filter an expression; {@code ""} for none
+   * @param filter a filter expression; {@code ""} for none
    */
   record AnswerKey(
       String datacenter,
@@ -72,7 +72,9 @@ final class CatalogData {
       Set<String> tags,
       Map<String, String> nodeMeta,
       String filter) {
-    /** Returns the key of an answer that depends on nothing but a filter. */
+    /**
+     * Returns the key of a response that depends only on the path and a filter.
+     */
     static AnswerKey of(String path, String filter) {
       return new AnswerKey("", path, false, false, false, Set.of(), Map.of(), filter);
     }
@@ -99,17 +101,16 @@ final class CatalogData {
   @GuardedBy("this")
   private long keptBytes;
 
-  /** Answers that are too long to keep them for certain, the oldest first. */
+  /**
+   * Responses that do not fit into the main cache, held by soft references, oldest first.
+   */
   @GuardedBy("this")
   private final Map<AnswerKey, SoftReference<ServerResponse>> large = new LinkedHashMap<>();
 
   /**
    * Creates the catalog.
-   *
-   * @param reasons why instances are out of service whose registrations do not say so, as far as
-   *     that is known
-   * @param joined whether requests that name no datacenter get the services of all products, as
-   *     {@code PRODUCT-SERVICE}
+   * @param reasons the known reasons why instances are down, for instances whose registration gives none
+   * @param joined whether requests that name no datacenter get the services of all products, named {@code PRODUCT-SERVICE}
    */
   CatalogData(Snapshot snapshot, DownReasons reasons, boolean joined) {
     this.snapshot = snapshot;
@@ -142,14 +143,18 @@ final class CatalogData {
     }
   }
 
-  /** Joins a-b/c and a/b-c. */
+  /**
+   * Concatenates the entries of services whose names collide, such as a-b/c and a/b-c.
+   */
   private static <T> List<T> joined(List<? extends T> first, List<? extends T> second) {
     List<T> both = new ArrayList<>(first);
     both.addAll(second);
     return both;
   }
 
-  /** All nodes that have not left, and those that only the mass-loss guard remembers. */
+  /**
+   * Returns the live and failed nodes, plus any others whose instances the mass-loss guard retains.
+   */
   private static Map<String, NodeEntry> nodes(Snapshot snapshot) {
     Map<String, String> retained = new HashMap<>();
     for (RetainedInstance one : snapshot.view().retained()) {
@@ -237,7 +242,9 @@ final class CatalogData {
     return entries;
   }
 
-  /** Clients keep one instance for each ID of a node, so an application must not hide another. */
+  /**
+   * Appends a suffix to a registered ID that collides with the generated ID of another instance on the node. Clients keep one instance per ID and node, so one application could otherwise hide another.
+   */
   private Listing.Entry withUniqueId(Listing.Entry entry, Instance instance) {
     Node node =
         entry.id().startsWith(instance.node() + ":")
@@ -259,7 +266,9 @@ final class CatalogData {
     return entry;
   }
 
-  /** Returns the nodes that belong to a product or run a service of it, or belong to none. */
+  /**
+   * Returns the nodes of a product's datacenter: those that belong to the product or run one of its services, and those without any product or service.
+   */
   private List<NodeEntry> members(
       String product,
       SortedMap<String, List<ServiceEntry>> services,
@@ -278,7 +287,9 @@ final class CatalogData {
     return members;
   }
 
-  /** Returns what queries can wait for, by name. */
+  /**
+   * Returns the parts of the catalog that blocking queries can watch, by name.
+   */
   Map<String, Object> parts() {
     Map<String, Object> parts = new HashMap<>();
     datacenters.forEach(
@@ -296,12 +307,16 @@ final class CatalogData {
     return parts;
   }
 
-  /** Returns what follows the key of a datacenter in the name of a service's part. */
+  /**
+   * Returns the suffix that, appended to a datacenter key, names a service's entry in {@link #parts}.
+   */
   static String part(String service) {
     return "/" + NameRules.legalFor(service).toLowerCase(Locale.ROOT);
   }
 
-  /** Returns the nodes that have not said why services of theirs are out of service. */
+  /**
+   * Returns the nodes that have a service down for which no reason is known.
+   */
   Set<String> withoutReason() {
     return withoutReason;
   }
@@ -315,7 +330,9 @@ final class CatalogData {
     return snapshot;
   }
 
-  /** Returns the name of the datacenter for requests that name none. */
+  /**
+   * Returns the name of the default datacenter, which applies to requests that name none.
+   */
   String defaultName() {
     return defaultName;
   }
@@ -325,7 +342,9 @@ final class CatalogData {
     return snapshot.view().products().keySet();
   }
 
-  /** Returns the key of the datacenter that a request names, the first part of a part's name. */
+  /**
+   * Resolves the {@code dc} parameter of a request to a datacenter key, which is also the prefix of names in {@link #parts}.
+   */
   String key(Optional<String> name) {
     String asked = name.orElse("");
     if (datacenters.containsKey(asked)) {
@@ -340,9 +359,8 @@ final class CatalogData {
   }
 
   /**
-   * Returns a datacenter.
-   *
-   * @throws HttpException if this node does not see it
+   * Returns the datacenter with the given key.
+   * @throws HttpException if this node does not see that product
    */
   Datacenter datacenter(String key) {
     Datacenter datacenter = datacenters.get(key);
@@ -355,13 +373,17 @@ final class CatalogData {
     return datacenter;
   }
 
-  /** Returns an answer, which is made once as long as there is memory for it. */
+  /**
+   * Returns a cached response, or builds it and caches it if memory permits.
+   */
   ServerResponse answer(AnswerKey key, Supplier<ServerResponse> writer) {
     ServerResponse known = answers.get(key);
     return known != null ? known : makeAnswer(key, writer);
   }
 
-  /** One at a time: an answer about thousands of nodes needs many megabytes while it is made. */
+  /**
+   * Builds one response at a time, because building a response about thousands of nodes needs many megabytes.
+   */
   private synchronized ServerResponse makeAnswer(AnswerKey key, Supplier<ServerResponse> writer) {
     ServerResponse known = answers.get(key);
     if (known == null && large.containsKey(key)) {

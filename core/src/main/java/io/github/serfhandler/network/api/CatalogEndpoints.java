@@ -22,8 +22,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The endpoints of Consul's catalog and health API, which all can be filtered and can wait for a
- * change. Thread-safe.
+ * The endpoints of Consul's catalog and health API. All of them support filters and blocking queries. Thread-safe.
  */
 final class CatalogEndpoints {
   private final IndexedData<CatalogData> catalog;
@@ -43,9 +42,8 @@ final class CatalogEndpoints {
 
   /**
    * Creates the endpoints.
-   *
-   * @param present returns the data, or fails before the first snapshot
-   * @param asked takes each service whose instances somebody asks for
+   * @param present returns the current catalog, or throws before the first snapshot
+   * @param asked receives the name of each service whose instances a client requests
    */
   CatalogEndpoints(
       IndexedData<CatalogData> catalog,
@@ -83,7 +81,9 @@ final class CatalogEndpoints {
     server.route("GET", "/v1/health/state/", checks(request -> " all", CatalogQuery::stateChecks));
   }
 
-  /** Returns the part of a datacenter that has the service in the path. */
+  /**
+   * Returns the name of the catalog part for the service in the request path.
+   */
   private static String service(ServerRequest request) {
     return CatalogData.part(name(request));
   }
@@ -130,9 +130,8 @@ final class CatalogEndpoints {
 
   /**
    * Returns the handler of an endpoint.
-   *
-   * @param part the part of the datacenter that the answer shows, and whose changes end a wait
-   * @param fields what a filter can select
+   * @param part returns the catalog part that the response contains, and whose changes wake a blocking query
+   * @param fields the fields that a filter can select
    */
   private <T> RequestHandler answer(
       Function<ServerRequest, String> part, FilterFields<T> fields, Writer<T> writer) {
@@ -146,7 +145,9 @@ final class CatalogEndpoints {
     };
   }
 
-  /** A later answer has the reasons that are missing in this one. */
+  /**
+   * Wraps a handler so that it also asks other nodes why their instances are down. The reasons appear in a later response.
+   */
   private RequestHandler askingReasons(RequestHandler handler) {
     return request -> {
       if (!CatalogQuery.isPassing(request)) {
@@ -158,7 +159,7 @@ final class CatalogEndpoints {
 
   private static <T> ServerResponse answer(
       IndexedPart<CatalogData> version, CatalogQuery query, Predicate<T> filter, Writer<T> writer) {
-    // The index belongs to the data: it is the same for equal requests.
+    // The index belongs to the data and is the same for equal requests, so it can be cached with the body.
     return version
         .data()
         .answer(
@@ -171,7 +172,9 @@ final class CatalogEndpoints {
                     ResponseWriter.bytes(out -> writer.write(query, filter, out))));
   }
 
-  /** All answers come from the memory of this node, which Consul calls a cache of its agent. */
+  /**
+   * Returns the response headers. Every response comes from this node's memory, so a {@code cached} request is reported as a hit in Consul's agent cache.
+   */
   private static Map<String, String> headers(long index, boolean cached) {
     Map<String, String> headers = new HashMap<>(ConsulApi.headers(index));
     if (cached) {

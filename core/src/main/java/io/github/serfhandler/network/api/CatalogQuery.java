@@ -19,7 +19,9 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** What a request to the catalog asks for, and the data that answer it. Immutable. */
+/**
+ * A parsed catalog request together with the data from which it is served. Immutable.
+ */
 final class CatalogQuery {
   private static final Set<String> YES = Set.of("", "1", "t", "T", "true", "True", "TRUE");
   private static final Set<String> NO = Set.of("0", "f", "F", "false", "False", "FALSE");
@@ -30,8 +32,7 @@ final class CatalogQuery {
   private final Datacenter in;
 
   /**
-   * Reads a request.
-   *
+   * Parses a request.
    * @throws HttpException if a parameter is invalid, or this node does not see the datacenter
    */
   CatalogQuery(CatalogData data, ServerRequest request) {
@@ -56,26 +57,31 @@ final class CatalogQuery {
     this.in = data.datacenter(key.datacenter());
   }
 
-  /** Returns the same query of data that may be newer. */
+  /**
+   * Returns this query applied to data that may be newer.
+   */
   @SuppressWarnings("ReferenceEquality") // Unchanged data are the same object.
   CatalogQuery of(CatalogData newer) {
     return newer == data ? this : new CatalogQuery(newer, request, key);
   }
 
-  /** Returns whether a parameter is set, and not to {@code false}. */
+  /**
+   * Returns whether a parameter is present with no value or with one of Go's spellings of true.
+   */
   static boolean isYes(ServerRequest request, String parameter) {
     return request.parameter(parameter).filter(YES::contains).isPresent();
   }
 
-  /** Returns whether only instances are wanted whose checks all pass. */
+  /**
+   * Returns whether the request asks only for instances whose checks all pass.
+   */
   static boolean isPassing(ServerRequest request) {
     return flag(request, "passing");
   }
 
   /**
-   * Returns a parameter that is true or false in one of Go's spellings; true without a value.
-   *
-   * @throws HttpException for another value
+   * Parses a boolean parameter in any of Go's spellings. A parameter without a value is true, and a missing one is false.
+   * @throws HttpException if the value is not a boolean
    */
   static boolean flag(ServerRequest request, String parameter) {
     String value = request.parameter(parameter).orElse("0");
@@ -96,7 +102,9 @@ final class CatalogQuery {
     return tags == null ? Set.of() : inLowerCase(tags);
   }
 
-  /** Returns tags as they are compared: as for names, and in DNS, upper case does not matter. */
+  /**
+   * Normalizes tags for comparison, which is case-insensitive, as it is for names and in DNS.
+   */
   private static Set<String> inLowerCase(List<String> tags) {
     return tags.stream()
         .filter(tag -> !tag.isEmpty())
@@ -119,8 +127,7 @@ final class CatalogQuery {
   }
 
   /**
-   * Returns the last part of the path.
-   *
+   * Returns the node name, service name or check state at the end of the request path.
    * @throws HttpException if it is empty
    */
   static String name(ServerRequest request) {
@@ -143,7 +150,9 @@ final class CatalogQuery {
     return in;
   }
 
-  /** Returns whether the metadata of a node are those that are wanted. */
+  /**
+   * Returns whether a node matches the {@code node-meta} parameters.
+   */
   boolean isShown(NodeEntry node) {
     return key.nodeMeta().isEmpty()
         || node.meta().entrySet().containsAll(key.nodeMeta().entrySet());
@@ -172,7 +181,9 @@ final class CatalogQuery {
     return sorted(shown, entry -> entry.node().name());
   }
 
-  /** Returns the states of the instances of the service in the path. */
+  /**
+   * Returns the service-level checks of the service in the path.
+   */
   List<CheckEntry> serviceChecks() {
     return instances().stream()
         .flatMap(one -> one.checks().stream())
@@ -180,7 +191,9 @@ final class CatalogQuery {
         .toList();
   }
 
-  /** Returns the check of the node in the path with those of its services. */
+  /**
+   * Returns the checks of the node in the path, including those of its services.
+   */
   List<CheckEntry> nodeChecks() {
     return node()
         .map(
@@ -200,10 +213,8 @@ final class CatalogQuery {
   }
 
   /**
-   * Returns all checks, each once.
-   *
-   * @param withUnchecked whether the checks of each service tell its state alone, also if it has
-   *     none or a check of its node fails: fabio reads nothing else
+   * Returns all checks without duplicates.
+   * @param withUnchecked whether the service-level checks alone must reflect each instance's state, even if it has no checks or a node-level check fails; fabio reads nothing else
    */
   private List<CheckEntry> checks(boolean withUnchecked) {
     Map<List<String>, CheckEntry> ofNodes = new LinkedHashMap<>();
@@ -215,7 +226,7 @@ final class CatalogQuery {
           if (check.service() != null) {
             ofServices.add(check);
           } else {
-            // It passes for a service whose instances all stay in use.
+            // Prefer the non-critical copy: a node check is shown as passing for a service that fails open.
             ofNodes.merge(
                 List.of(one.node().name(), check.check().id()),
                 check,
@@ -246,7 +257,9 @@ final class CatalogQuery {
     return checks;
   }
 
-  /** Sorts by the distance from this node, where the request says so. */
+  /**
+   * Sorts by distance from this node if the request has a matching {@code near} parameter.
+   */
   private <T> List<T> sorted(List<T> entries, Function<T, String> node) {
     if (!key.near()) {
       return entries;

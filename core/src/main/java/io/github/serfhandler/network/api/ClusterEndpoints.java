@@ -34,12 +34,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The endpoints of Consul's API that are commands of Serf: events, join, leave and coordinates.
- * Thread-safe.
- *
- * <p>An event can start programs on all nodes, and its payload can be secret; join and leave change
- * the cluster for everybody. The Serf agent lets only those do this who have the key of its RPC
- * port. Without a token every user of the machine could send these requests, so they need one.
+ * The Consul API endpoints that map to Serf commands: events, join, leave and coordinates. Thread-safe.
+ * <p>An event can start programs on all nodes, and its payload can be secret. Join and leave change the whole cluster. The Serf agent allows these commands only to clients that have its RPC auth key. These endpoints therefore require the API token; otherwise every user of the machine could call them.
  */
 public final class ClusterEndpoints implements AutoCloseable {
   private static final int MAX_COMMANDS = 20;
@@ -49,27 +45,32 @@ public final class ClusterEndpoints implements AutoCloseable {
   private final Supplier<SerfClient> agent;
   private final Supplier<@Nullable Snapshot> snapshot;
 
-  /** Runs the commands one by one; a join can take 10 s. */
+  /**
+   * Runs Serf commands one at a time; a join can take 10 s.
+   */
   private final ExecutorService commands = WorkerThread.executor("api-commands", MAX_COMMANDS);
 
-  /** Answers the requests that have waited, however many there are. */
+  /**
+   * Completes blocking queries when their wait ends. Its queue is unbounded.
+   */
   private final ExecutorService answers = WorkerThread.executor("api-fleet", Integer.MAX_VALUE);
 
   private final ReceivedEvents events = new ReceivedEvents(answers);
 
-  /** The coordinates that were measured last; only for alive nodes. */
+  /**
+   * The most recently fetched coordinates of the live nodes.
+   */
   private final IndexedData<Map<String, Coordinate>> coordinates =
       new IndexedData<>(Map.of(), System.currentTimeMillis(), answers);
 
-  // Used by the thread of the commands.
+  // Confined to the command thread.
   private List<String> measured = List.of();
   private long measuredAt;
 
   /**
-   * Creates the API.
-   *
+   * Creates the endpoints.
    * @param agent returns a new connection to the Serf agent, which is closed after use
-   * @param snapshot returns the newest one; null before the first
+   * @param snapshot returns the latest snapshot; null before the first
    */
   public ClusterEndpoints(Supplier<SerfClient> agent, Supplier<@Nullable Snapshot> snapshot) {
     this.agent = agent;
@@ -88,7 +89,9 @@ public final class ClusterEndpoints implements AutoCloseable {
     server.route("GET", "/v1/coordinate/datacenters", this::datacenters);
   }
 
-  /** Adds a user event that this node has received. Does not wait. */
+  /**
+   * Records a user event that this node has received. Does not block.
+   */
   public void received(UserEvent event) {
     events.add(event);
   }
@@ -242,7 +245,9 @@ public final class ClusterEndpoints implements AutoCloseable {
         .toList();
   }
 
-  /** Measures the coordinates of all nodes, if that was more than a minute ago. */
+  /**
+   * Returns the coordinates of all live nodes. They are fetched again if the nodes have changed or the last fetch was more than a minute ago.
+   */
   private Map<String, Coordinate> measure(SerfClient client) {
     List<String> names = nodes("");
     long now = System.nanoTime();
@@ -258,7 +263,9 @@ public final class ClusterEndpoints implements AutoCloseable {
     return coordinates.read(ALL).data();
   }
 
-  /** Returns the coordinates, later if the client knows them. */
+  /**
+   * Returns the coordinates. A blocking query waits until they change.
+   */
   private CompletionStage<IndexedPart<Map<String, Coordinate>>> await(ServerRequest request) {
     BlockingQuery wait = BlockingQuery.of(request);
     return command(this::measure).thenCompose(known -> coordinates.await(ALL, wait));
@@ -291,7 +298,9 @@ public final class ClusterEndpoints implements AutoCloseable {
     return shown;
   }
 
-  /** All products share the cluster, so their coordinates can be compared. */
+  /**
+   * Lists the coordinates by datacenter. All products share one cluster, so their coordinates are comparable.
+   */
   private CompletionStage<ServerResponse> datacenters(ServerRequest request) {
     List<String> products = List.copyOf(latest().view().products().keySet());
     return command(
@@ -325,7 +334,9 @@ public final class ClusterEndpoints implements AutoCloseable {
         });
   }
 
-  /** Ends the wait of all queries. */
+  /**
+   * Wakes all blocking queries and shuts down the executors.
+   */
   @Override
   public void close() {
     events.close();

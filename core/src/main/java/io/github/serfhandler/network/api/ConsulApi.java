@@ -22,10 +22,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The endpoints of Consul's catalog, health, agent and status API for reading. Thread-safe.
- *
- * <p>A product is a datacenter. Queries that wait wake up when their part of the snapshot changes.
- * One thread takes new snapshots and answers them.
+ * The read-only endpoints of Consul's catalog, health, agent and status API. Thread-safe.
+ * <p>Each product appears as a datacenter. A blocking query wakes up when its part of the snapshot changes. A single thread applies new snapshots and completes the blocking queries.
  */
 public final class ConsulApi implements AutoCloseable {
   private final boolean joined;
@@ -36,19 +34,22 @@ public final class ConsulApi implements AutoCloseable {
   private volatile boolean ready;
   private volatile Consumer<String> asked = service -> {};
 
-  /** A snapshot that the executor's thread has not seen yet. */
+  /**
+   * A snapshot that the executor thread has not processed yet.
+   */
   private final AtomicReference<@Nullable Snapshot> next = new AtomicReference<>();
 
-  /** The latest one in the catalog; used by the executor's thread. */
+  /**
+   * The snapshot from which the current catalog was built. Confined to the executor thread.
+   */
   private @Nullable Snapshot shown;
 
   /**
    * Creates an API that has no snapshot yet.
-   *
    * @param joined whether requests that name no datacenter get the services of all products
-   * @param configuration the keys of this node; closed with this
-   * @param showsKeys whether the configuration can be read as key-value pairs
-   * @param reasons why services are out of service; closed by the caller
+   * @param configuration the configuration keys on this node; closed with this object
+   * @param showsKeys whether the configuration is readable through the key-value API
+   * @param reasons supplies the reasons why services are down; the caller closes it
    */
   public ConsulApi(
       boolean joined,
@@ -68,14 +69,16 @@ public final class ConsulApi implements AutoCloseable {
     reasons.onChange(() -> executor.execute(this::updateCatalog));
   }
 
-  /** Shows a snapshot from now on. Does not wait. */
+  /**
+   * Starts serving a new snapshot. Does not block.
+   */
   public void show(Snapshot snapshot) {
     keyValues.cluster(snapshot.catalog().products(), snapshot.defaultProduct().orElse(""));
     keyValues.products(
         snapshot.view().products().keySet(),
         snapshot.node(snapshot.self()).map(Node::products).orElse(List.of()),
         snapshot.subscription().products());
-    // While the catalog is made, only the latest waits: each may have thousands of nodes.
+    // While a catalog is being built, only the latest snapshot is queued, because each may have thousands of nodes.
     if (next.getAndSet(snapshot) == null) {
       executor.execute(this::showNext);
     }
@@ -97,33 +100,37 @@ public final class ConsulApi implements AutoCloseable {
     }
   }
 
-  /** Looks for changes of the configuration now instead of within 5 s. Does not wait. */
+  /**
+   * Triggers an immediate scan for configuration changes, which otherwise runs every 5 s. Does not block.
+   */
   public void configurationChanged() {
     keyValues.changed();
   }
 
   /**
-   * Sets who receives the configuration of this node, and what has changed in it: every five
-   * seconds, on the thread that reads the files.
+   * Sets a listener that receives this node's configuration and its changes. It is called every five seconds on the thread that reads the files.
    */
   public void onConfiguration(BiConsumer<ConfigIndex, ConfigIndex.Refreshed> listener) {
     keyValues.listener(listener);
   }
 
   /**
-   * Returns whether somebody may see the configuration of a product. Without a token, these are the
-   * products that this node belongs to: every user of the machine can send such requests.
+   * Returns whether a client may read the configuration of a product. A client without the token may read only the products that this node belongs to, because every user of the machine can send such requests.
    */
   public boolean isReadable(String product, Sender sender) {
     return keyValues.isReadable(product, sender);
   }
 
-  /** Sets who publishes the keys that requests write; null while nobody can. */
+  /**
+   * Sets the supplier of the publisher for keys that requests write. The supplier returns null while publishing is unavailable.
+   */
   public void publisher(Supplier<@Nullable LocalPublisher> publisher) {
     keyValues.publisher(publisher);
   }
 
-  /** Sets who takes each service whose instances are asked for, as in {@code shop/web}. */
+  /**
+   * Sets a listener that receives the name of each service whose instances a client requests, for example {@code shop/web}.
+   */
   public void onAsked(Consumer<String> listener) {
     asked = listener;
   }
@@ -140,13 +147,15 @@ public final class ConsulApi implements AutoCloseable {
 
   private CatalogData data() {
     if (!ready) {
-      // Clients keep what they know, and ask again.
+      // On this error, clients keep their cached data and retry.
       throw new HttpException(500, "No cluster leader");
     }
     return catalog.read("").data();
   }
 
-  /** Returns the headers of every answer that has an index. */
+  /**
+   * Returns the headers of every response that has an index.
+   */
   public static Map<String, String> headers(long index) {
     return Map.of(
         "X-Consul-Index", Long.toString(index),
@@ -154,7 +163,9 @@ public final class ConsulApi implements AutoCloseable {
         "X-Consul-LastContact", "0");
   }
 
-  /** Ends the wait of all queries. */
+  /**
+   * Wakes all blocking queries and shuts down the executor.
+   */
   @Override
   public void close() {
     keyValues.close();

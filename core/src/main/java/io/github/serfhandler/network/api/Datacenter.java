@@ -27,25 +27,20 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A product as Consul's clients see it. Immutable.
- *
- * <p>Names of services and nodes are found in any case, as in DNS. Services whose names differ only
- * in case are one; of such nodes, the one that is written exactly so counts.
- *
- * @param name the name in the answers
- * @param nodes the nodes that belong to it, in order
- * @param services the instances by the legal name of their service, in order; also those that are
- *     down or on failed nodes
+ * A product as it appears to Consul clients. Immutable.
+ * <p>Service and node names are matched case-insensitively, as in DNS. Services whose names differ only in case are merged. Among such nodes, an exact match takes precedence.
+ * @param name the datacenter name in responses
+ * @param nodes the nodes that belong to the datacenter, in order
+ * @param services the instances by the legal name of their service, in order, including those that are down or on failed nodes
  */
 record Datacenter(
     String name, List<NodeEntry> nodes, SortedMap<String, List<ServiceEntry>> services) {
 
   /**
-   * A node. Immutable.
-   *
-   * @param passing false if it has failed
-   * @param note why it is {@code passing} although it has failed; else its state
-   * @param meta the tags of its Serf agent that serf-handler does not use itself
+   * A node in the catalog. Immutable.
+   * @param passing false if the node has failed
+   * @param note the node's state, or the reason why it is {@code passing} although it has failed
+   * @param meta the node's Serf tags, except those that serf-handler uses itself
    */
   record NodeEntry(
       String name,
@@ -57,7 +52,9 @@ record Datacenter(
       return nodeId(name);
     }
 
-    /** Serf has one network, so the addresses are the same. */
+    /**
+     * Returns the node's tagged addresses. Serf has only one network, so they are all the same.
+     */
     Map<String, String> taggedAddresses() {
       String text = addr == null ? "" : Addresses.text(addr);
       Map<String, String> all = new TreeMap<>(Map.of("lan", text, "wan", text));
@@ -68,19 +65,25 @@ record Datacenter(
     }
   }
 
-  /** Returns the names under which Consul repeats an address among the tagged ones. */
+  /**
+   * Returns the keys under which Consul repeats an address in the tagged addresses.
+   */
   static List<String> networks(InetAddress address) {
     return address instanceof Inet4Address
         ? List.of("lan_ipv4", "wan_ipv4")
         : List.of("lan_ipv6", "wan_ipv6");
   }
 
-  /** Returns the ID of a node, which is the same at all times and on all nodes. */
+  /**
+   * Returns the ID of a node, which is derived from its name and is therefore stable and identical on all nodes.
+   */
   static String nodeId(String node) {
     return UUID.nameUUIDFromBytes(node.getBytes(UTF_8)).toString();
   }
 
-  /** Returns the tags of each service, from the instances that match; of none without one. */
+  /**
+   * Returns the tags of each service, collected from the instances that match the filter. Services without a matching instance are omitted.
+   */
   SortedMap<String, Set<String>> tags(Predicate<ServiceEntry> filter) {
     SortedMap<String, Set<String>> tags = new TreeMap<>();
     services.forEach(
@@ -125,14 +128,13 @@ record Datacenter(
   }
 
   /**
-   * An instance of a service. Immutable.
-   *
-   * @param service its name, as its application has registered it
-   * @param source that of the instance, whose changes end a wait
-   * @param registered null if only the settings or the tags of its node name it
-   * @param weights its share of the load beside the other instances
-   * @param passing false if it is out of service or its node has failed
-   * @param note the reason, or the state of its node
+   * A service instance in the catalog. Immutable.
+   * @param service the service name as the application registered it
+   * @param source the instance's registration; it is a component so that changes to it wake blocking queries
+   * @param registered the entry registered through the API; null if only the settings or the tags of the node define the instance
+   * @param weights the instance's share of the load relative to the other instances
+   * @param passing false if the instance is out of rotation or its node has failed
+   * @param note the reason for the instance's state, or the state of its node
    */
   record ServiceEntry(
       NodeEntry node,
@@ -143,12 +145,16 @@ record Datacenter(
       Weights weights,
       boolean passing,
       String note) {
-    /** Returns what its application has registered. */
+    /**
+     * Returns the metadata that the application registered.
+     */
     InstanceMetadata metadata() {
       return source.metadata();
     }
 
-    /** Returns the members of its registration that change nothing. */
+    /**
+     * Returns the JSON fields of the registration that serf-handler stores but does not act on.
+     */
     JsonObject unused() {
       return registered == null ? JsonObject.EMPTY : registered.unused();
     }
@@ -157,7 +163,9 @@ record Datacenter(
       return unused().member("EnableTagOverride").isPresent();
     }
 
-    /** Returns the other places where it can be reached; as in Consul, also its own address. */
+    /**
+     * Returns the instance's tagged addresses. As in Consul, they include the instance's own address if it registered one.
+     */
     Map<String, TaggedAddress> taggedAddresses() {
       if (registered == null || !registered.hasAddress()) {
         return metadata().taggedAddresses();
@@ -176,10 +184,9 @@ record Datacenter(
     }
 
     /**
-     * Returns the ID of an instance for which nobody has chosen one.
-     *
-     * @param nodeAddr the address of its node
-     * @param addr its own one
+     * Generates the ID of an instance that was not registered with one.
+     * @param nodeAddr the address of the instance's node
+     * @param addr the instance's own address
      */
     static String id(
         String node,
@@ -191,7 +198,9 @@ record Datacenter(
       return addr == null || addr.equals(nodeAddr) ? id : id + ":" + addr.getHostAddress();
     }
 
-    /** Returns whether it is in use, and no check warns. */
+    /**
+     * Returns whether the instance is in rotation and none of its checks is in the warning state.
+     */
     boolean isPassing() {
       return passing
           && (registered == null
@@ -200,7 +209,9 @@ record Datacenter(
                   .noneMatch(check -> check.status().equals(Check.WARNING)));
     }
 
-    /** Returns one check that stands for its state. */
+    /**
+     * Returns a synthetic check that represents the instance's state.
+     */
     CheckEntry summary() {
       String status = !passing ? Check.CRITICAL : isPassing() ? Check.PASSING : Check.WARNING;
       return new CheckEntry(
@@ -210,8 +221,7 @@ record Datacenter(
     }
 
     /**
-     * Returns its checks and those of its node, but {@code serfHealth}. Clients add them up, so one
-     * is critical if and only if the instance is out of use.
+     * Returns the checks of the instance and of its node, except {@code serfHealth}. Clients aggregate these checks, so at least one is critical if and only if the instance is out of rotation.
      */
     List<CheckEntry> checks() {
       if (registered == null) {
@@ -231,7 +241,7 @@ record Datacenter(
       if (lacksFailure && registered.checks().stream().allMatch(Check::isOfNode)) {
         all.add(summary());
       }
-      // Clients take an instance with such a check for one in maintenance, whatever its status.
+      // Clients treat an instance with a maintenance check as being in maintenance, whatever the check's status.
       all.removeIf(one -> passing && one.check().type().equals(Check.MAINTENANCE));
       return all;
     }
@@ -242,9 +252,8 @@ record Datacenter(
   }
 
   /**
-   * A check: that a node is a member of the cluster, or one that counts for an instance. Immutable.
-   *
-   * @param service null for a check of the node
+   * A check in the catalog: either a node's Serf membership or a check that applies to an instance. Immutable.
+   * @param service the instance; null for a node-level check
    */
   record CheckEntry(NodeEntry node, @Nullable ServiceEntry service, Check check) {
     static CheckEntry of(NodeEntry node) {
@@ -262,7 +271,9 @@ record Datacenter(
               /* isOfNode= */ true));
     }
 
-    /** Returns all checks that count for an instance. */
+    /**
+     * Returns all checks that apply to an instance, including {@code serfHealth}.
+     */
     static List<CheckEntry> allOf(ServiceEntry service) {
       List<CheckEntry> all = new ArrayList<>(List.of(of(service.node())));
       all.addAll(service.checks());

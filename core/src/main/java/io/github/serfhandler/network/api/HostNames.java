@@ -27,13 +27,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The addresses of services that have registered with a host name. A name may move to another
- * machine, as after a failover of a database; its service follows within seconds. While a name
- * cannot be resolved, its last address counts; a service that has never had one is not announced.
- * Thread-safe.
- *
- * <p>A lookup can block for many seconds, so each user has separate queues: one for registrations,
- * and one for refreshing the names that are registered.
+ * Resolves the addresses of services that were registered with a host name. If a name moves to another machine, for example after a database failover, the service's address is updated within seconds. While a name cannot be resolved, its last address applies. A service whose name has never resolved is not announced. Thread-safe.
+ * <p>A lookup can block for many seconds, so each user has separate queues: one for registrations, and one for refreshing the registered names.
  */
 final class HostNames implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -43,10 +38,9 @@ final class HostNames implements AutoCloseable {
   private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}");
 
   /**
-   * Where a service is. Immutable.
-   *
-   * @param address null if others reach it at the address of the node, or if it is not known
-   * @param isKnown false for a host name that cannot be resolved now
+   * The resolved address of a service. Immutable.
+   * @param address null if the service is reached at the node's address, or if the address is unknown
+   * @param isKnown false if the host name cannot be resolved at the moment
    */
   record Place(@Nullable InetAddress address, boolean isKnown) {}
 
@@ -67,7 +61,9 @@ final class HostNames implements AutoCloseable {
   private volatile boolean isClosed;
   private final WorkerThread follower = new WorkerThread();
 
-  /** The last addresses that services may not have, by ID. */
+  /**
+   * The last address that was refused for each service, by service ID.
+   */
   private final Map<String, InetAddress> refused = new ConcurrentHashMap<>();
 
   HostNames(
@@ -82,9 +78,8 @@ final class HostNames implements AutoCloseable {
   }
 
   /**
-   * Returns where a service is, from the address that its application has sent.
-   *
-   * @param user who has sent it
+   * Resolves the address with which an application registers a service.
+   * @param user the user who sent the registration
    */
   CompletionStage<Place> place(String host, Owner user) {
     InetAddress literal = Addresses.parse(host);
@@ -130,7 +125,9 @@ final class HostNames implements AutoCloseable {
         : address;
   }
 
-  /** Begins to follow the names of the services, if some have one. */
+  /**
+   * Starts refreshing host names periodically if any service has one.
+   */
   void follow() {
     if (!services.registrar().hostNames().isEmpty()) {
       follower.start("host-names", this::look, LOG);
@@ -187,7 +184,9 @@ final class HostNames implements AutoCloseable {
     }
   }
 
-  /** Returns whether a service that every local user can have registered may have its address. */
+  /**
+   * Returns whether a service that any local user could have registered is allowed to use its new address.
+   */
   private boolean isAllowed(LocalService moved) {
     try {
       openAccess.requireOwn(moved);

@@ -11,25 +11,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Data whose parts have an index each, and the queries that wait for a change of a part.
- * Thread-safe.
- *
- * <p>An index begins at the milliseconds since 1970 and rises with each change of its part, so it
- * does not fall after a restart either. A part that does not exist has an index, too: it rises when
- * the part appears, and when any part disappears.
- *
- * <p>Only after a clock that was ahead has been corrected, it begins lower than before. So a query
- * with an index that no part has had yet does not wait for a change: its client may have missed
- * one.
+ * Holds data whose parts each have a Consul-style index, and the blocking queries that wait for a part to change. Thread-safe.
+ * <p>Indexes start at the current time in milliseconds since the epoch and increase with each change of their part, so they do not go backwards after a restart. A part that does not exist has an index too, which increases when that part appears or any part disappears.
+ * <p>Indexes restart at a lower value only if a clock that was ahead has been corrected. A query whose index is higher than any issued so far therefore waits only briefly, because its client may have missed a change.
  */
 @SuppressWarnings("CollectionUndefinedEquality") // A future equals only itself.
 public final class IndexedData<T> {
-  /** Data and the index of the part that was asked for. */
+  /**
+   * The data together with the index of the requested part.
+   */
   public record IndexedPart<T>(T data, long index) {}
 
   /**
-   * The longest wait of a query whose index comes from another process. Not zero: a client that
-   * takes turns between the ports of two nodes would ask all the time.
+   * The maximum wait of a query whose index was issued by another process. It is not zero, because a client that alternates between two nodes would then poll in a busy loop.
    */
   private static final Duration FOREIGN_WAIT = Duration.ofMillis(500);
 
@@ -50,15 +44,16 @@ public final class IndexedData<T> {
   @GuardedBy("this")
   private long missing;
 
-  /** The queries that wait with their parts. */
+  /**
+   * The waiting queries, each with the name of the part that it watches.
+   */
   @GuardedBy("this")
   private final Map<CompletableFuture<Boolean>, String> waiting = new HashMap<>();
 
   /**
-   * Creates data without parts.
-   *
-   * @param startMillis the time, as of {@link System#currentTimeMillis}
-   * @param executor runs what follows a wait
+   * Creates an instance with no parts.
+   * @param startMillis the initial index, taken from {@link System#currentTimeMillis}
+   * @param executor runs the continuations of queries whose wait has ended
    */
   public IndexedData(T data, long startMillis, Executor executor) {
     this.data = data;
@@ -96,17 +91,23 @@ public final class IndexedData<T> {
     woken.forEach(query -> query.complete(true));
   }
 
-  /** Returns the data with the present index of a part. */
+  /**
+   * Returns the data with the current index of a part.
+   */
   public synchronized IndexedPart<T> read(String part) {
     return new IndexedPart<>(data, indexes.getOrDefault(part, missing));
   }
 
-  /** Returns an index that a client knows, or 0 if it cannot have it from this data. */
+  /**
+   * Returns a client's index, or 0 if it is higher than any index issued here.
+   */
   public synchronized long known(long index) {
     return index > last ? 0 : index;
   }
 
-  /** Returns the data once the index of a part is above that of the query, or its wait ends. */
+  /**
+   * Returns the data as soon as the part's index exceeds that of the query, or when the query times out.
+   */
   public CompletableFuture<IndexedPart<T>> await(String part, BlockingQuery query) {
     CompletableFuture<Boolean> woken;
     synchronized (this) {
@@ -126,7 +127,9 @@ public final class IndexedData<T> {
     return read(part);
   }
 
-  /** Ends the wait of all queries. */
+  /**
+   * Wakes all waiting queries.
+   */
   public void close() {
     List<CompletableFuture<Boolean>> all;
     synchronized (this) {

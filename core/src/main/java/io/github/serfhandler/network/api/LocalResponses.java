@@ -38,16 +38,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The services of this node and their checks as Consul's agent shows them. Maintenance is a check
- * that fails. Thread-safe.
- *
- * <p>{@link ResponseWriter} writes them as it does for the catalog. This adds what only their own
- * node knows, and sorts the members: the hash of a service depends on their order.
+ * Formats this node's services and checks as Consul's agent API returns them. Maintenance mode appears as a failing check. Thread-safe.
+ * <p>{@link ResponseWriter} writes them as it does for the catalog. This class adds the data that only the local node has, and sorts the JSON fields, because the hash of a service depends on their order.
  */
 final class LocalResponses {
   private static final int HASH_BYTES = 8;
 
-  /** From the best to the worst. */
+  /**
+   * The check states, from best to worst.
+   */
   private static final List<String> STATES =
       List.of(Check.PASSING, Check.WARNING, Check.CRITICAL, Check.MAINTENANCE);
 
@@ -65,8 +64,7 @@ final class LocalResponses {
 
   /**
    * A check of this node. Immutable.
-   *
-   * @param definition as it was registered; null for one that stands for maintenance
+   * @param definition the check as it was registered; null for the check that represents maintenance mode
    */
   private record OwnCheck(ShownCheck shown, @Nullable JsonObject definition) {
     JsonObject json() {
@@ -98,7 +96,9 @@ final class LocalResponses {
     this.snapshot = snapshot;
   }
 
-  /** Returns the ID of a service from its registration, also for {@code NODE:SERVICE:PORT}. */
+  /**
+   * Maps an ID of the generated form {@code NODE:SERVICE:PORT} to the ID under which the service is registered locally. Other IDs are returned unchanged.
+   */
   String registeredId(String id) {
     Snapshot newest = snapshot.get();
     if (newest == null || services.service(id).isPresent()) {
@@ -118,7 +118,9 @@ final class LocalResponses {
     return id;
   }
 
-  /** Returns the other node to which an ID of the catalog belongs. */
+  /**
+   * Returns the name of the other node that owns a catalog service ID, if there is one.
+   */
   Optional<String> otherNode(String id) {
     Snapshot newest = snapshot.get();
     if (newest == null) {
@@ -185,10 +187,8 @@ final class LocalResponses {
   }
 
   /**
-   * Returns the checks that a filter selects, by their IDs. Of two with the same ID, the newer one
-   * counts.
-   *
-   * @param hasSecrets whether the client may see what the checks send
+   * Returns the checks that a filter selects, by ID. If two checks have the same ID, the newer one takes precedence.
+   * @param hasSecrets whether the client may see the data that the checks send, which may be secret
    */
   JsonObject checks(Predicate<ShownCheck> filter, boolean hasSecrets) {
     Map<String, List<CheckState>> byService = byService();
@@ -246,7 +246,9 @@ final class LocalResponses {
     return services.checks().stream().collect(Collectors.groupingBy(CheckState::serviceId));
   }
 
-  /** Returns services with their checks and those of the node, and the worst status of these. */
+  /**
+   * Returns each service with its own checks, the node's checks, and the worst status among them.
+   */
   List<JsonObject> health(List<ServiceState> states, boolean hasSecrets) {
     Map<String, List<CheckState>> byService = byService();
     return states.stream().map(state -> health(state, byService, hasSecrets)).toList();
@@ -263,7 +265,9 @@ final class LocalResponses {
         .build();
   }
 
-  /** Returns the worst of some states. */
+  /**
+   * Returns the worst of the given states; passing if there are none.
+   */
   static String worst(Stream<String> states) {
     return states.max(Comparator.comparing(STATES::indexOf)).orElse(Check.PASSING);
   }

@@ -7,8 +7,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The endpoints of Consul's API that serf-handler does not have. They answer 501 with what to use
- * instead: some clients take 404 for a key, service or session that does not exist. Stateless.
+ * The Consul API endpoints that serf-handler does not implement. They respond with 501 and name an alternative, because some clients interpret 404 as a missing key, service or session. Stateless.
  */
 final class MissingEndpoints {
   private static final List<String> METHODS = List.of("GET", "PUT", "POST", "DELETE");
@@ -24,7 +23,9 @@ final class MissingEndpoints {
   private static final String QUERY =
       "there are no prepared queries; use /v1/health/service/NAME?near=_agent";
 
-  /** The answers by path; one that ends with a slash stands for all below it. */
+  /**
+   * The error messages by path. A path that ends with a slash matches everything below it.
+   */
   private static final Map<String, String> ANSWERS = new LinkedHashMap<>();
 
   static {

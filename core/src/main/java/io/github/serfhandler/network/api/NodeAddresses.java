@@ -14,16 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which addresses belong to this machine: its own ones, and those of its containers and virtual
- * machines behind a bridge. Thread-safe.
- *
- * <p>Example: Docker gives a container {@code 172.17.0.2} on the bridge {@code docker0}, which has
- * {@code 172.17.0.1/16}. A bridge that also has a network card, a VLAN, a bond or a tunnel as a
- * port reaches other machines, so that only its own address counts.
- *
- * <p>The folder {@code /sys} may show the devices of another network namespace. Then a device
- * counts as a bridge of this machine if no gateway is behind it, and if it does not have the
- * address with which the node is in the cluster.
+ * Determines whether an IP address belongs to this machine, including its containers and virtual machines behind a bridge. Thread-safe.
+ * <p>For example, Docker gives a container {@code 172.17.0.2} on the bridge {@code docker0}, which has {@code 172.17.0.1/16}. A bridge whose ports include a network card, a VLAN, a bond or a tunnel reaches other machines, so only the bridge's own address is local.
+ * <p>{@code /sys} may show the devices of a different network namespace. In that case a device is treated as a local bridge if it has no gateway route and does not have the node's cluster address.
  */
 final class NodeAddresses {
   private static final int GATEWAY = 2;
@@ -33,10 +26,9 @@ final class NodeAddresses {
   private final Supplier<List<Local>> addresses;
 
   /**
-   * An address of an interface. Immutable.
-   *
+   * An address of a network interface. Immutable.
    * @param device the name of the interface
-   * @param prefix the number of bits that all addresses of its network share
+   * @param prefix the network prefix length in bits
    */
   record Local(String device, InetAddress address, int prefix) {
     boolean isNeighbour(InetAddress other) {
@@ -59,10 +51,9 @@ final class NodeAddresses {
   }
 
   /**
-   * Creates it for a test.
-   *
-   * @param devices a folder as {@code /sys/class/net}
-   * @param routes a folder as {@code /proc/net}
+   * Creates an instance with replaceable inputs, for tests.
+   * @param devices a directory laid out like {@code /sys/class/net}
+   * @param routes a directory laid out like {@code /proc/net}
    */
   NodeAddresses(Path devices, Path routes, Supplier<List<Local>> addresses) {
     this.devices = devices;
@@ -71,9 +62,8 @@ final class NodeAddresses {
   }
 
   /**
-   * Returns whether an address belongs to this machine now.
-   *
-   * @param self the address with which the node is in the cluster; null if it is not known
+   * Returns whether an address currently belongs to this machine.
+   * @param self the node's address in the cluster; null if unknown
    */
   boolean have(InetAddress address, @Nullable InetAddress self) {
     if (address.isLoopbackAddress() || address.equals(self)) {
@@ -98,7 +88,8 @@ final class NodeAddresses {
         }
       }
     } catch (SocketException e) {
-      return List.of(); // Then nothing but the loopback interface counts.
+      // Only loopback addresses and the node's cluster address then count as local.
+      return List.of();
     }
     return all;
   }
@@ -124,7 +115,7 @@ final class NodeAddresses {
     try (DirectoryStream<Path> ports = Files.newDirectoryStream(bridge.resolve("brif"))) {
       for (Path port : ports) {
         Path device = bridge.resolveSibling(port.getFileName());
-        // Linux names the type of VLANs, bonds and tunnels; the ends of containers have none.
+        // Linux sets DEVTYPE for VLANs, bonds and tunnels, but not for the veth devices of containers.
         if (Files.exists(device.resolve("device"))
             || Files.readString(device.resolve("uevent")).contains("DEVTYPE=")) {
           return false;
@@ -134,7 +125,9 @@ final class NodeAddresses {
     return true;
   }
 
-  /** Returns whether a route to other networks leaves by a device. */
+  /**
+   * Returns whether a route through a gateway uses the device.
+   */
   private boolean hasGateway(String device) throws IOException {
     for (String line : Files.readAllLines(routes.resolve("route"))) {
       String[] columns = line.strip().split("\\s+", -1);

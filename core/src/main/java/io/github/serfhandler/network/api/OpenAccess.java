@@ -15,14 +15,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What requests may change that need no token, so that every local user can send them. Thread-safe.
- *
- * <p>An application may announce itself: an instance on this machine or in one of its containers,
- * of a product to which the node belongs anyway. It may take only that out of use. Otherwise a user
- * without the key of the Serf agent could send the requests of the whole fleet to any address, or
- * take the services of others away. All else gets the status 403 and the remedy.
- *
- * <p>What somebody may change of that later, {@link Owner} decides.
+ * Restricts what requests without a token may change, since any local user can send them. Thread-safe.
+ * <p>An application may register itself: an instance on this machine or in one of its containers, in a product to which the node already belongs. It may take only such instances out of rotation. Otherwise a user without the Serf agent's key could redirect the traffic of the whole cluster to any address, or remove other users' services. Any other request is rejected with status 403 and a remedy.
+ * <p>{@link Owner} determines who may change a registration later.
  */
 final class OpenAccess {
   private static final String TOKEN = "; set api.token, and send it in the header X-Consul-Token";
@@ -42,7 +37,9 @@ final class OpenAccess {
     return new HttpException(403, "without api.token, " + reason + TOKEN + remedy);
   }
 
-  /** Requires an instance of this node in one of its products. */
+  /**
+   * Rejects a service unless its address is on this machine and its product is one of this node's.
+   */
   void requireOwn(LocalService service) {
     InetAddress address = service.addr();
     Snapshot newest = snapshot.get();
@@ -67,7 +64,9 @@ final class OpenAccess {
     }
   }
 
-  /** Requires a node without services that applications have not registered. */
+  /**
+   * Rejects a request to drain or undrain the node unless this user registered all of its services through the API and the node as a whole is not drained.
+   */
   void requireOnlyApplications(Owner by) {
     if (services.drainer().isNodeDrained()
         || !services.drainer().mayChange(LocalServices.ALL, by)) {

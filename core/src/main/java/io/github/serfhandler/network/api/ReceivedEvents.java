@@ -19,17 +19,17 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The last user events of the cluster, the newest last. Thread-safe.
- *
- * <p>Serf's events have no ID, and their sender does not learn their time. So an ID is made of the
- * event as it arrives, which is the same on all nodes; who sends an event waits until it is back.
+ * The most recent user events of the cluster, oldest first. Thread-safe.
+ * <p>Serf events have no ID, and the sender does not learn their Lamport time. The ID is therefore derived from the event as it is received, which gives the same ID on all nodes. A sender waits until it receives its own event.
  */
 final class ReceivedEvents implements AutoCloseable {
   private static final int MAX_EVENTS = 256;
   private static final int MAX_PAYLOAD_BYTES = 256 * 1024;
   private static final long RETURN_SECONDS = 5;
 
-  /** The part that has all events; the others have those with one name. */
+  /**
+   * The name of the {@link IndexedData} part that covers all events. Each other part covers the events with one name.
+   */
   private static final String ALL = "";
 
   /** An event with its ID. Immutable. */
@@ -41,7 +41,7 @@ final class ReceivedEvents implements AutoCloseable {
       all.putLong(event.ltime()).put(name).put((byte) 0).put(payload);
       UUID hash = UUID.nameUUIDFromBytes(all.array());
       long low = hash.getLeastSignificantBits();
-      // Clients take both halves together for the index, which has to fit into a positive number.
+      // Clients XOR the two halves of the ID to get the index, which must be a positive number.
       long index = ((hash.getMostSignificantBits() ^ low) >>> 5) | 1;
       return new Received(event, new UUID(low ^ index, low));
     }
@@ -59,12 +59,13 @@ final class ReceivedEvents implements AutoCloseable {
   @GuardedBy("this")
   private final List<Sent> sent = new ArrayList<>();
 
-  /** Creates it without events; the executor runs what follows a wait. */
+  /**
+   * Creates an empty list. The executor completes blocking queries.
+   */
   ReceivedEvents(Executor executor) {
     data = new IndexedData<>(List.of(), System.currentTimeMillis(), executor);
   }
 
-  /** Adds an event. */
   void add(UserEvent event) {
     Received received = Received.of(event);
     CompletableFuture<Received> sender = null;
@@ -93,8 +94,7 @@ final class ReceivedEvents implements AutoCloseable {
   }
 
   /**
-   * Returns an event that is about to be sent, when it has come back; fails after 5 s. To be called
-   * before it is sent.
+   * Returns a future that completes when this node receives the given event, or fails after 5 s. Call this before sending the event.
    */
   CompletableFuture<Received> expect(String name, Payload payload) {
     Sent one = new Sent(name, payload, new CompletableFuture<>());
@@ -111,8 +111,7 @@ final class ReceivedEvents implements AutoCloseable {
   }
 
   /**
-   * Returns the events with a name, or all for {@code ""}, once they are others than those whose
-   * index the client knows.
+   * Returns the events with the given name, or all events for {@code ""}. If the client already has the current index, waits until they change.
    */
   CompletionStage<List<Received>> await(String name, BlockingQuery query) {
     IndexedPart<List<Received>> now = data.read(name);
@@ -121,7 +120,9 @@ final class ReceivedEvents implements AutoCloseable {
         .thenApply(version -> named(name, version.data()));
   }
 
-  /** Returns the index of a list, by which clients recognise its last event. */
+  /**
+   * Returns the index of a list of events, by which clients identify its last event.
+   */
   static long index(List<Received> events) {
     return events.isEmpty() ? 1 : events.get(events.size() - 1).index();
   }
@@ -132,7 +133,9 @@ final class ReceivedEvents implements AutoCloseable {
         : events.stream().filter(one -> one.event().name().equals(name)).toList();
   }
 
-  /** Ends the wait of all queries. */
+  /**
+   * Wakes all blocking queries.
+   */
   @Override
   public void close() {
     data.close();

@@ -40,11 +40,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The endpoints of Consul's agent API with which the applications of this node register, report
- * their state and take themselves out of service. Thread-safe.
- *
- * <p>Checks that run a program are rejected: every local user can send requests, and the program
- * would run as the user of the service.
+ * The endpoints of Consul's agent API through which local applications register services, report their health and take themselves out of rotation. Thread-safe.
+ * <p>Checks that run a program are rejected, because any local user can send requests and the program would run as serf-handler's user.
  */
 public final class RegistrationApi implements AutoCloseable {
   private static final String JSON = "application/json";
@@ -56,10 +53,14 @@ public final class RegistrationApi implements AutoCloseable {
   private static final JsonValue NO_HEALTH =
       JsonValue.parse("{\"AggregatedStatus\":\"critical\",\"Service\":null,\"Checks\":null}");
 
-  /** How often a request looks whether the service for which it waits has changed. */
+  /**
+   * The interval at which a blocking query polls its service for changes.
+   */
   private static final long LOOK_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** What the log has said of registrations. */
+  /**
+   * The warnings about registrations that have already been logged.
+   */
   private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
   private final LocalServices services;
@@ -70,8 +71,7 @@ public final class RegistrationApi implements AutoCloseable {
 
   /**
    * Creates the API.
-   *
-   * @param snapshot returns the newest one; null before the first
+   * @param snapshot returns the latest snapshot; null before the first
    */
   public RegistrationApi(LocalServices services, Supplier<@Nullable Snapshot> snapshot) {
     this(
@@ -95,7 +95,9 @@ public final class RegistrationApi implements AutoCloseable {
     this.names = new HostNames(services, snapshot, openAccess, resolver);
   }
 
-  /** Adds the endpoints to a server. Only programs of this machine can change something. */
+  /**
+   * Adds the endpoints to a server. Only local clients may make changes.
+   */
   public void addTo(HttpServer server) {
     services.registrar().forgetOwners(server.hasSocket(), server.requiresToken());
     names.follow();
@@ -116,7 +118,9 @@ public final class RegistrationApi implements AutoCloseable {
     server.route("GET", "/v1/agent/health/service/name/", this::healthOfName);
   }
 
-  /** What takes endpoints, as a server does. */
+  /**
+   * A target for routes, such as an {@link HttpServer}.
+   */
   public interface Routes {
     /** See {@link HttpServer#route}. */
     void route(String method, String path, RequestHandler handler);
@@ -136,12 +140,16 @@ public final class RegistrationApi implements AutoCloseable {
     server.route("PUT", "/v1/agent/check/update/", change(this::update));
   }
 
-  /** The server listens, so that services can report from now on. */
+  /**
+   * Signals that the server is listening, so that services can report their health.
+   */
   public void opened() {
     services.registrar().takeReports();
   }
 
-  /** A request that changes something and needs no answer but its status. */
+  /**
+   * A request that makes a change and whose response has no body.
+   */
   private interface Change {
     void apply(ServerRequest request);
   }
@@ -150,7 +158,8 @@ public final class RegistrationApi implements AutoCloseable {
     return checked(
         request -> {
           requireLocal(request);
-          synchronized (openAccess) { // What it allows must still be so when it happens.
+          // Hold the lock so that the access check still holds when the change is applied.
+          synchronized (openAccess) {
             change.apply(request);
           }
           return done().now();
@@ -169,7 +178,9 @@ public final class RegistrationApi implements AutoCloseable {
     return request -> withHttpErrors(() -> handler.handle(request));
   }
 
-  /** Runs an action, and gives each expected failure its HTTP status and its own message. */
+  /**
+   * Runs an action and converts each expected failure to an HTTP status, keeping its message.
+   */
   private static <T> T withHttpErrors(Supplier<T> action) {
     try {
       return action.get();
@@ -186,12 +197,16 @@ public final class RegistrationApi implements AutoCloseable {
     return ServerResponse.of(JSON, new byte[0]);
   }
 
-  /** Returns the path from this part on, which may contain slashes. */
+  /**
+   * Returns the rest of the path from the segment with the given index. The result may contain slashes.
+   */
   private static String rest(ServerRequest request, int part) {
     return request.path().split("/", part + 1)[part];
   }
 
-  /** Returns the ID in the path of a change. */
+  /**
+   * Returns the service or check ID at the end of the request path.
+   */
   private static String id(ServerRequest request, String what) {
     String id = rest(request, 5);
     if (id.isEmpty()) {
@@ -200,7 +215,9 @@ public final class RegistrationApi implements AutoCloseable {
     return id;
   }
 
-  /** Clients register again when they read Consul's words. */
+  /**
+   * Returns the error for an unknown service. It uses Consul's wording, which makes clients register again.
+   */
   private HttpException unknownService(int status, String id) {
     String ids =
         services.services().stream()
@@ -219,7 +236,7 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   /**
-   * Clients register again when they read Consul's words: some those of before its version 1.11.
+   * Returns the error for an unknown check. It uses Consul's wording, which makes clients register again, and adds the wording from before Consul 1.11, which some clients match.
    */
   private static HttpException unknownCheck(String id) {
     return new HttpException(
@@ -228,14 +245,16 @@ public final class RegistrationApi implements AutoCloseable {
             .formatted(quote(id)));
   }
 
-  /** Not shortened, as clients look for the text with their ID. */
+  /**
+   * Quotes an ID with a generous length limit, because clients search the message for their full ID.
+   */
   private static String quote(String id) {
     return SafeText.quote(id, MAX_QUOTED);
   }
 
   private CompletionStage<ServerResponse> register(ServerRequest request) {
     requireLocal(request);
-    // Parsed twice: while the request waits, parsed JSON could take many times its size.
+    // The body is parsed twice, because parsed JSON could take many times its size while the request waits for the lookup.
     String host = RegistrationBody.of(request.body()).text("Address");
     String product = request.parameter("dc").orElse("");
     boolean isReplacing = CatalogQuery.flag(request, "replace-existing-checks");
@@ -287,7 +306,9 @@ public final class RegistrationApi implements AutoCloseable {
     }
   }
 
-  /** Returns a service whose host name cannot be resolved now, at the last address of that name. */
+  /**
+   * Gives a service whose host name cannot be resolved the last known address of that name, or marks it as unresolved if there is none.
+   */
   private LocalService atLastAddress(RegistrationBody body, LocalService service) {
     return services
         .service(service.id())
@@ -301,8 +322,7 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   /**
-   * Clients may send more than counts here, so this is no reason to reject a registration. Said
-   * once: many register again every few seconds.
+   * Warns about unknown JSON fields in a registration. They are not an error, because clients may send fields that serf-handler does not use. The warning is logged once, because many clients register again every few seconds.
    */
   private void reportUnknown(ServerRequest request, boolean isCheck) {
     JsonObject registration = JsonValue.parse(request.body()).asObject();
@@ -416,7 +436,9 @@ public final class RegistrationApi implements AutoCloseable {
     return services.service(answers.registeredId(id)).orElseThrow(() -> unknownService(404, id));
   }
 
-  /** Answers at once, or when a service has another hash than the one in the request. */
+  /**
+   * Responds with a local service. If the request has the service's current hash, waits until the hash changes.
+   */
   private CompletionStage<ServerResponse> service(ServerRequest request) {
     String known = request.parameter("hash").orElse("");
     BlockingQuery query = BlockingQuery.of(request);
@@ -468,7 +490,9 @@ public final class RegistrationApi implements AutoCloseable {
     return health(request, found, JsonArray.of(found));
   }
 
-  /** Answers with the worst status of some services, for load balancers as the status of HTTP. */
+  /**
+   * Responds with the health of the given services. The HTTP status reflects the worst state, for use by load balancers.
+   */
   private static CompletionStage<ServerResponse> health(
       ServerRequest request, List<JsonObject> found, JsonValue all) {
     String word =

@@ -13,8 +13,7 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields of the answers that filters can select, with the names that the answers have. Those of
- * the catalog read its entries themselves: to show each one first would take half as long again.
+ * The response fields that filter expressions can select, under their names in the responses. Catalog fields read the catalog entries directly, because converting each entry to its response form first would take 50% longer.
  */
 final class ResponseFields {
   private static final FilterFields<TaggedAddress> TAGGED_ADDRESS =
@@ -27,7 +26,9 @@ final class ResponseFields {
           .number("Passing", Weights::passing)
           .number("Warning", Weights::warning);
 
-  /** Of {@code /v1/catalog/nodes}. */
+  /**
+   * The fields of {@code /v1/catalog/nodes}.
+   */
   static final FilterFields<NodeEntry> NODE =
       new FilterFields<NodeEntry>()
           .text("ID", NodeEntry::id)
@@ -37,7 +38,9 @@ final class ResponseFields {
           .map("TaggedAddresses", NodeEntry::taggedAddresses)
           .map("Meta", NodeEntry::meta);
 
-  /** Of the services of a node. */
+  /**
+   * The fields of a node's services.
+   */
   static final FilterFields<ServiceEntry> SERVICE =
       new FilterFields<ServiceEntry>()
           .text("ID", ServiceEntry::id)
@@ -51,7 +54,9 @@ final class ResponseFields {
           .flag("EnableTagOverride", ServiceEntry::hasTagOverride)
           .object("Weights", ServiceEntry::weights, WEIGHTS);
 
-  /** Of checks. */
+  /**
+   * The fields of checks.
+   */
   static final FilterFields<CheckEntry> CHECK =
       new FilterFields<CheckEntry>()
           .text("Node", check -> check.node().name())
@@ -66,8 +71,7 @@ final class ResponseFields {
           .texts("ServiceTags", CheckEntry::serviceTags);
 
   /**
-   * Of instances: with the names of the catalog and those of {@code /v1/health/service}, because
-   * Prometheus 3.7 to 3.11 sends the same filter to both.
+   * The fields of instances, under both their catalog names and their names in {@code /v1/health/service}, because Prometheus 3.7 to 3.11 sends the same filter to both endpoints.
    */
   static final FilterFields<ServiceEntry> INSTANCE =
       new FilterFields<ServiceEntry>()
@@ -90,7 +94,9 @@ final class ResponseFields {
           .flag("ServiceEnableTagOverride", ServiceEntry::hasTagOverride)
           .object("ServiceWeights", ServiceEntry::weights, WEIGHTS);
 
-  /** Of members. */
+  /**
+   * The fields of {@code /v1/agent/members}.
+   */
   static final FilterFields<Member> MEMBER =
       new FilterFields<Member>()
           .text("Name", Member::name)
@@ -99,7 +105,9 @@ final class ResponseFields {
           .number("Status", member -> ResponseWriter.status(member.status()))
           .map("Tags", Member::tags);
 
-  /** Of {@code /v1/agent/services}. */
+  /**
+   * The fields of {@code /v1/agent/services}.
+   */
   static final FilterFields<LocalResponses.Own> LOCAL_SERVICE =
       new FilterFields<LocalResponses.Own>()
           .text("ID", own -> own.service().id())
@@ -114,7 +122,9 @@ final class ResponseFields {
           .objects("TaggedAddresses", own -> own.service().taggedAddresses(), TAGGED_ADDRESS)
           .object("Weights", own -> own.service().weights(), WEIGHTS);
 
-  /** Of {@code /v1/agent/checks}. */
+  /**
+   * The fields of {@code /v1/agent/checks}.
+   */
   static final FilterFields<ShownCheck> LOCAL_CHECK =
       new FilterFields<ShownCheck>()
           .text("Node", ShownCheck::node)

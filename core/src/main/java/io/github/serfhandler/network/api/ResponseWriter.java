@@ -24,20 +24,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes nodes, services and checks as the JSON of Consul's API: those of the catalog, and those
- * that {@link LocalResponses} has of this node. Stateless.
+ * Serializes nodes, services and checks in the JSON format of Consul's API, both for the catalog and for {@link LocalResponses}. Stateless.
  */
 public final class ResponseWriter {
-  /** The end of a node, service or check. Clients with strict types need these members. */
+  /**
+   * The closing fields of a node, service or check. Strictly typed clients require them.
+   */
   private static final String INDEXES = ",\"CreateIndex\":0,\"ModifyIndex\":0}";
 
   private static final String NO_PROXY = "{\"MeshGateway\":{},\"Expose\":{}}";
 
   /**
-   * What an answer shows of a service. Immutable.
-   *
-   * @param address of a service of this node also a host name, or empty
-   * @param unused the members of its registration that change nothing
+   * A service as it appears in a response. Immutable.
+   * @param address the IP address; for a local service it may also be a host name or empty
+   * @param unused the JSON fields of the registration that serf-handler stores but does not act on
    */
   record ShownService(
       String id,
@@ -67,7 +67,9 @@ public final class ResponseWriter {
     }
   }
 
-  /** What an answer shows of a check; one of the node has no service. Immutable. */
+  /**
+   * A check as it appears in a response. The service fields are empty for a node-level check. Immutable.
+   */
   record ShownCheck(
       String node, Check check, String serviceId, String serviceName, List<String> serviceTags) {
     static ShownCheck of(CheckEntry entry) {
@@ -89,7 +91,9 @@ public final class ResponseWriter {
     return out.toByteArray();
   }
 
-  /** Writes a list. */
+  /**
+   * Writes a JSON array.
+   */
   static <T> void list(Utf8Buffer out, Collection<T> elements, Consumer<T> writer) {
     char before = '[';
     for (T element : elements) {
@@ -100,12 +104,16 @@ public final class ResponseWriter {
     out.ascii(before == '[' ? "[]" : "]");
   }
 
-  /** Writes a list of texts. */
+  /**
+   * Writes a JSON array of strings.
+   */
   public static void texts(Utf8Buffer out, Collection<String> texts) {
     list(out, texts, out::quoted);
   }
 
-  /** Writes an object. */
+  /**
+   * Writes a JSON object.
+   */
   static <T> void object(Utf8Buffer out, Map<String, T> members, Consumer<T> writer) {
     char before = '{';
     for (Map.Entry<String, T> member : members.entrySet()) {
@@ -121,7 +129,9 @@ public final class ResponseWriter {
     object(out, services, tags -> texts(out, tags));
   }
 
-  /** Writes a node with services that it runs, by ID. */
+  /**
+   * Writes a node with its services as an object keyed by ID.
+   */
   static void nodeWithServices(
       Utf8Buffer out, Datacenter datacenter, NodeEntry node, List<ServiceEntry> services) {
     out.ascii("{\"Node\":");
@@ -133,7 +143,9 @@ public final class ResponseWriter {
     out.ascii('}');
   }
 
-  /** Writes a node with a list of services that it runs. */
+  /**
+   * Writes a node with its services as an array.
+   */
   static void nodeWithServiceList(
       Utf8Buffer out, Datacenter datacenter, NodeEntry node, List<ServiceEntry> services) {
     out.ascii("{\"Node\":");
@@ -143,7 +155,6 @@ public final class ResponseWriter {
     out.ascii('}');
   }
 
-  /** Writes a node. */
   static void node(Utf8Buffer out, Datacenter datacenter, NodeEntry node) {
     out.ascii('{');
     nodeFields(out, datacenter, node);
@@ -197,7 +208,6 @@ public final class ResponseWriter {
     out.ascii('}');
   }
 
-  /** Writes a service. */
   static void service(Utf8Buffer out, ShownService service) {
     out.ascii("{\"ID\":").quoted(service.id()).ascii(",\"Service\":").quoted(service.name());
     texts(out.ascii(",\"Tags\":"), service.tags());
@@ -208,7 +218,9 @@ public final class ResponseWriter {
     unused(out, "", service.unused());
   }
 
-  /** Ends a service with the members that change nothing. */
+  /**
+   * Writes the closing fields of a service, including the registration fields that serf-handler does not act on.
+   */
   private static void unused(Utf8Buffer out, String prefix, JsonObject unused) {
     out.ascii(",\"").ascii(prefix).ascii("Proxy\":").ascii(NO_PROXY);
     out.ascii(",\"").ascii(prefix).ascii("Connect\":{}");
@@ -231,7 +243,9 @@ public final class ResponseWriter {
     out.ascii(",\"Warning\":").number(weights.warning()).ascii('}');
   }
 
-  /** Writes the other places where an instance can be reached, if it has some. */
+  /**
+   * Writes an instance's tagged addresses, if it has any.
+   */
   private static void taggedAddresses(
       Utf8Buffer out, String name, Map<String, TaggedAddress> places) {
     if (!places.isEmpty()) {
@@ -245,7 +259,6 @@ public final class ResponseWriter {
     }
   }
 
-  /** Writes a check. */
   static void check(Utf8Buffer out, ShownCheck entry) {
     Check check = entry.check();
     out.ascii("{\"Node\":").quoted(entry.node()).ascii(",\"CheckID\":").quoted(check.id());
@@ -258,8 +271,7 @@ public final class ResponseWriter {
   }
 
   /**
-   * Writes a member with Consul's number for its status. Some clients need the versions of the
-   * protocols, which serf-handler does not read.
+   * Writes a member with Consul's numeric status. The protocol versions, which some clients require, are written as 0 because serf-handler does not read them.
    */
   static void member(Utf8Buffer out, Member member) {
     out.ascii("{\"Name\":").quoted(member.name()).ascii(",\"Addr\":\"");

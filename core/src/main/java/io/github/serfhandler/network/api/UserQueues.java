@@ -38,9 +38,8 @@ final class UserQueues implements AutoCloseable {
   private boolean isClosed;
 
   /**
-   * Creates it without threads.
-   *
-   * @param maxTasks how many unfinished tasks a user may have
+   * Creates the queues without starting any threads.
+   * @param maxTasks returns the maximum number of unfinished tasks for a user
    * @param maxUsers how many unprivileged users may have a queue; a trusted user always gets one
    */
   UserQueues(String threadName, ToIntFunction<Owner> maxTasks, int maxUsers) {
@@ -72,13 +71,15 @@ final class UserQueues implements AutoCloseable {
               }
             },
             queue.executor);
-    // Counted last: the line above fails if no thread can be started.
+    // Count the task last, because supplyAsync fails if no thread can be started.
     queue.tasks++;
     queues.put(user, queue);
     return result;
   }
 
-  /** Does the same as {@link #submit} for a task without a result. */
+  /**
+   * Like {@link #submit}, for a task without a result.
+   */
   CompletableFuture<?> run(Owner user, Runnable task) {
     return submit(
         user,

@@ -7,9 +7,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The tags of nodes that people have set, without those of serf-handler. Stateless. */
+/**
+ * Extracts the user-defined tags of a node, omitting those that serf-handler uses itself. Stateless.
+ */
 public final class UserTags {
-  /** The tags that serf-handler uses, and the ends of those that describe services. */
+  /**
+   * The tags that serf-handler uses. {@link #OWN_ENDS} has the suffixes of the tags that describe services.
+   */
   private static final Set<String> OWN =
       Set.of(
           ServiceTags.SVC,
@@ -24,7 +28,9 @@ public final class UserTags {
 
   private UserTags() {}
 
-  /** Returns the tags of a node that serf-handler does not use itself, in order. */
+  /**
+   * Returns the tags of a node that serf-handler does not use itself, sorted by name.
+   */
   public static Map<String, String> of(Node node) {
     Map<String, String> found = null;
     for (Map.Entry<String, String> tag : node.tags().entrySet()) {

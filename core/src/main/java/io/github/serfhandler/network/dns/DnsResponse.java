@@ -22,15 +22,9 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /**
- * The response to one DNS message, from the records of a {@link DnsZone}. Confined to one thread.
- *
- * <p>Resolvers differ in what they accept, so the response is a plain one: the question as it was
- * asked, an OPT record only if the question has one, and neither of the bits AD and CD (nginx drops
- * such responses).
- *
- * <p>If the records do not fit, the first ones are sent, the same each time, and TC asks the client
- * to use TCP. Otherwise HAProxy would see servers come and go. If they fit, they begin at a random
- * one, because many clients use the first.
+ * Builds the response to one DNS query from the records of a {@link DnsZone}. Confined to one thread.
+ * <p>Resolvers differ in what they accept, so the response is conservative. It echoes the question unchanged, has an OPT record only if the query has one, and sets neither the AD nor the CD bit, because nginx drops such responses.
+ * <p>If the records do not fit, the same leading subset is sent each time, with the TC bit set so that the client retries over TCP. With a varying subset, HAProxy would see servers come and go. If the records fit, they are rotated randomly, because many clients use only the first.
  */
 final class DnsResponse {
   /** The longest response over UDP to clients without EDNS (RFC 1035, 4.2.1). */
@@ -41,10 +35,14 @@ final class DnsResponse {
 
   private static final int TCP_LIMIT = 65_535;
 
-  /** The longest question over UDP that clients may send; fits into a packet on every network. */
+  /**
+   * The advertised maximum size of a UDP query. It fits into one packet on every network.
+   */
   private static final int ACCEPTED_BYTES = 1232;
 
-  /** OPT, TSIG and some that are yet to be invented. */
+  /**
+   * The maximum number of additional records in a query, which allows for OPT, TSIG and future extensions.
+   */
   private static final int MAX_ADDITIONAL = 8;
 
   private static final int OPT_BYTES = 11;
@@ -53,7 +51,9 @@ final class DnsResponse {
   private static final int POINTER_BYTES = 2;
   private static final int MAX_OFFSET = 0x3fff;
 
-  /** Where the name in an SRV record starts (RFC 2782). */
+  /**
+   * The offset of the target name in an SRV record (RFC 2782).
+   */
   private static final int TARGET_OFFSET = 18;
 
   private final DNSOutput out = new DNSOutput(PLAIN_LIMIT);
@@ -68,10 +68,9 @@ final class DnsResponse {
   }
 
   /**
-   * Returns the response to a message; null if the message must not be answered.
-   *
+   * Returns the response to a message; null if no response must be sent.
    * @param zone the records; null if there are none yet
-   * @param asked takes the service whose instances are in the response
+   * @param asked receives the name of the service whose instances are in the response
    */
   static byte @Nullable [] to(
       byte[] message, @Nullable DnsZone zone, boolean tcp, Consumer<String> asked) {
@@ -81,7 +80,7 @@ final class DnsResponse {
     try {
       Header header = new Header(message);
       if (header.getFlag(Flags.QR)) {
-        return null; // A response: two servers could answer each other for ever.
+        return null; // Never respond to a response, or two servers could loop forever.
       }
       if (header.getOpcode() != Opcode.QUERY) {
         return header(header, Rcode.NOTIMP).toWire();
@@ -94,7 +93,8 @@ final class DnsResponse {
       }
       try {
         return to(new Message(message), zone, tcp, asked);
-      } catch (IOException | RuntimeException e) { // The library throws both for a bad message.
+      // The library throws both kinds of exception for a malformed message.
+      } catch (IOException | RuntimeException e) {
         return header(header, Rcode.FORMERR).toWire();
       }
     } catch (IOException e) {
@@ -102,7 +102,9 @@ final class DnsResponse {
     }
   }
 
-  /** Returns a query that any zone can answer. */
+  /**
+   * Returns a sample query, which is used to warm up the server.
+   */
   static byte[] sampleQuery() {
     return Message.newQuery(Record.newRecord(Name.root, Type.SOA, DClass.IN)).toWire();
   }
@@ -170,13 +172,15 @@ final class DnsResponse {
   }
 
   private void writeQuestion(Record question) {
-    out.writeByteArray(new byte[Header.LENGTH]); // Its place.
+    out.writeByteArray(new byte[Header.LENGTH]); // Reserve space for the header.
     question.getName().toWire(out, null);
     out.writeU16(question.getType());
     out.writeU16(question.getDClass());
   }
 
-  /** Writes the records of a type, and the addresses of the names in them, as far as they fit. */
+  /**
+   * Writes the records of the given type, followed by the addresses of their targets as additional records, as far as they fit.
+   */
   private void writeRecords(@Nullable List<DnsZone.Data> records, int type, DnsZone zone) {
     List<DnsZone.Data> fitting = new ArrayList<>();
     int length = out.current();

@@ -26,24 +26,26 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A DNS server for the last snapshot, over UDP and TCP. Thread-safe.
- *
- * <p>One thread answers over UDP, one accepts TCP connections, and each connection has its own. A
- * connection without a query for 30 s is closed, and the oldest one when there are too many.
+ * A DNS server that serves the latest snapshot over UDP and TCP. Thread-safe.
+ * <p>One thread serves UDP, one accepts TCP connections, and each connection has its own thread. A connection is closed after 30 s without a query. When there are too many connections, the oldest is closed.
  */
 public final class DnsServer implements AutoCloseable {
   private static final int MAX_QUERY_BYTES = 4096;
   private static final int RECEIVE_BUFFER = 1024 * 1024;
   private static final int MAX_CONNECTIONS = 100;
 
-  /** One part of this many of all files that the process may open is for TCP clients. */
+  /**
+   * TCP clients may use at most one tenth of the process's file descriptors.
+   */
   private static final int FILES_SHARE = 10;
 
   private static final int MAX_IDLE_MILLIS = 30_000;
   private static final long ACCEPT_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final int STACK_BYTES = 256 * 1024;
 
-  /** A free TCP port may be taken for UDP. */
+  /**
+   * How often to try an ephemeral port, because a free TCP port may already be in use for UDP.
+   */
   private static final int PORT_TRIES = 20;
 
   private final DnsSettings settings;
@@ -53,13 +55,17 @@ public final class DnsServer implements AutoCloseable {
 
   private final int maxConnections = OpenFiles.connections(MAX_CONNECTIONS, FILES_SHARE);
 
-  /** The oldest one is the first. */
+  /**
+   * The open TCP connections, oldest first.
+   */
   private final Queue<Socket> connections = new ConcurrentLinkedQueue<>();
 
   private final AtomicLong queries = new AtomicLong();
   private volatile Consumer<String> asked = service -> {};
 
-  /** A snapshot that no query has seen yet. */
+  /**
+   * A new snapshot, from which the next query builds the zone.
+   */
   @GuardedBy("this")
   private @Nullable Snapshot next;
 
@@ -75,9 +81,8 @@ public final class DnsServer implements AutoCloseable {
   }
 
   /**
-   * Opens the ports and answers. Until the first snapshot, each answer is SERVFAIL.
-   *
-   * @throws IOException if the address cannot be used; the message does not name it
+   * Opens the ports and starts serving. Until the first snapshot, every response is SERVFAIL.
+   * @throws IOException if the address cannot be used; the message does not include the address
    */
   public static DnsServer start(DnsSettings settings, Logger log) throws IOException {
     for (int tries = 1; ; tries++) {
@@ -105,28 +110,36 @@ public final class DnsServer implements AutoCloseable {
     thread.start();
   }
 
-  /** Returns the address of both ports. */
+  /**
+   * Returns the address on which the server listens for both UDP and TCP.
+   */
   public InetSocketAddress address() {
     return (InetSocketAddress) tcp.getLocalSocketAddress();
   }
 
-  /** Returns the number of queries so far, with invalid ones. */
+  /**
+   * Returns the number of queries received so far, including invalid ones.
+   */
   public long queries() {
     return queries.get();
   }
 
-  /** Sets who takes each service whose instances are asked for, as in {@code shop/web}. */
+  /**
+   * Sets a listener that receives the name of each service whose instances are queried, for example {@code shop/web}.
+   */
   public void onAsked(Consumer<String> listener) {
     asked = listener;
   }
 
-  /** Answers from this snapshot from now on. */
+  /**
+   * Starts serving a new snapshot.
+   */
   public synchronized void show(Snapshot snapshot) {
     next = snapshot;
   }
 
   private void answerPackets() {
-    // Loads the library now: the first client would wait for it, and perhaps give up.
+    // Load the library's classes now, or the first client would wait for that and might time out.
     DnsZone empty = new DnsZone(Snapshot.of(View.EMPTY), settings);
     byte[] unused = DnsResponse.to(DnsResponse.sampleQuery(), empty, false, asked);
     DatagramPacket packet = new DatagramPacket(new byte[MAX_QUERY_BYTES], MAX_QUERY_BYTES);
@@ -156,7 +169,8 @@ public final class DnsServer implements AutoCloseable {
     Snapshot snapshot = next;
     next = null;
     if (snapshot != null && !snapshot.equals(shown)) {
-      shown = snapshot; // First: if this fails, it fails once for each snapshot.
+      // Record the snapshot first, so that a failure to build the zone occurs only once per snapshot.
+      shown = snapshot;
       zone = new DnsZone(snapshot, settings);
     }
     return zone;
@@ -179,7 +193,9 @@ public final class DnsServer implements AutoCloseable {
     }
   }
 
-  /** Answers the queries of a TCP client one after the other. */
+  /**
+   * Serves the queries of a TCP client sequentially.
+   */
   private void answer(Socket client) {
     try {
       client.setSoTimeout(MAX_IDLE_MILLIS);
@@ -198,7 +214,7 @@ public final class DnsServer implements AutoCloseable {
         client.getOutputStream().write(out.array());
         length = in.readUnsignedShort();
       }
-    } catch (IOException e) { // It is gone, or has sent nothing for too long.
+    } catch (IOException e) { // The client has disconnected or has been idle for too long.
       log.log(Level.DEBUG, "a DNS connection has ended: " + e);
     } catch (RuntimeException | Error e) {
       log.log(Level.WARNING, "internal error in the DNS server; continuing: " + e);

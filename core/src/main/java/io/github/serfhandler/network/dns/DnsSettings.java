@@ -4,12 +4,11 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 
 /**
- * Where the DNS server listens, and what it answers for. Immutable.
- *
+ * The settings of the DNS server. Immutable.
  * @param listen the address for UDP and TCP; port 0 for any free port
- * @param domain the domain of all names, without a dot at its end: {@code serf}
- * @param ttl how long clients may cache the instances of a service; whole seconds
- * @param nodeTtl how long clients may cache the address of a node; whole seconds
+ * @param domain the domain of all names, without a trailing dot, for example {@code serf}
+ * @param ttl how long clients may cache the instances of a service, in whole seconds
+ * @param nodeTtl how long clients may cache the address of a node, in whole seconds
  */
 public record DnsSettings(
     InetSocketAddress listen, String domain, Duration ttl, Duration nodeTtl) {}

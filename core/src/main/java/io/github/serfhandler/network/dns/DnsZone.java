@@ -38,16 +38,13 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.TextParseException;
 
 /**
- * All DNS records of a snapshot, by name; those of services are found by {@link ServiceNames}.
- * Thread-safe; its answers never change.
- *
- * <p>Names that differ only in case are one name, so the records of two such services are merged. A
- * service or node whose name does not fit into DNS (a label over 63 bytes, or a node name with
- * blanks) has no records of its own. SRV records name the node; if the service has an address of
- * its own or the node has no name in DNS, they name {@code HEX.addr.DOMAIN} instead.
+ * All DNS records of a snapshot, by name. Service records are looked up through {@link ServiceNames}. Thread-safe; the result of a lookup never changes.
+ * <p>Names are case-insensitive, so the records of two services whose names differ only in case are merged. A service or node whose name is not valid in DNS (a label over 63 bytes, or a node name with spaces) has no records of its own. The target of an SRV record is the node. If the service has its own address or the node has no DNS name, the target is {@code HEX.addr.DOMAIN} instead.
  */
 final class DnsZone {
-  /** How long resolvers remember that a name does not exist, in seconds. */
+  /**
+   * The negative caching TTL in seconds.
+   */
   private static final long NEGATIVE_TTL = 5;
 
   /** HAProxy divides the weight of an SRV record by this. */
@@ -61,7 +58,9 @@ final class DnsZone {
 
   private static final Pattern HEX = Pattern.compile("[0-9A-Fa-f]{8}|[0-9A-Fa-f]{32}");
 
-  /** A record without its name, as it is sent. Immutable. */
+  /**
+   * A resource record in wire format, without its owner name. Immutable.
+   */
   static final class Data {
     /** The type, for example {@code Type.A}. */
     final int type;
@@ -69,7 +68,9 @@ final class DnsZone {
     /** Type, class, TTL, length and data; never changed. */
     final byte[] bytes;
 
-    /** The name in an SRV record; null in others. */
+    /**
+     * The target of an SRV record; null for other types.
+     */
     final @Nullable Name target;
 
     /** The service of an instance, as in {@code shop/web}; empty for other records. */
@@ -90,7 +91,9 @@ final class DnsZone {
 
   private final Map<Name, List<Data>> records = new HashMap<>();
 
-  /** By {@code service.DOMAIN}, {@code service.PRODUCT.DOMAIN} and {@code service.PRODUCT.dc.…}. */
+  /**
+   * The services under each suffix: {@code service.DOMAIN}, {@code service.PRODUCT.DOMAIN} and {@code service.PRODUCT.dc.…}.
+   */
   private final Map<Name, ServiceNames> services = new HashMap<>();
 
   private final Map<Name, Data> origins = new LinkedHashMap<>();
@@ -102,7 +105,6 @@ final class DnsZone {
   private final long ttl;
   private final long nodeTtl;
 
-  /** Creates the records. */
   DnsZone(Snapshot snapshot, DnsSettings settings) {
     this.domain = Name.fromConstantString(settings.domain() + ".");
     this.ttl = settings.ttl().toSeconds();
@@ -114,7 +116,8 @@ final class DnsZone {
     addBranch("node");
     addBranch("addr");
     List<Node> nodes = new ArrayList<>(snapshot.nodes());
-    nodes.sort(Comparator.comparing(node -> node.status() != MemberStatus.ALIVE)); // Alive first.
+    // Live nodes sort first.
+    nodes.sort(Comparator.comparing(node -> node.status() != MemberStatus.ALIVE));
     nodes.forEach(this::addNode);
     snapshot.node(snapshot.self()).map(Node::addr).ifPresent(addr -> addAddress(name("ns"), addr));
     addServices("service", new ServiceNames());
@@ -152,7 +155,9 @@ final class DnsZone {
     return found == null && exists ? List.of() : found;
   }
 
-  /** Returns the records of a name whose first labels stand for a node or a service. */
+  /**
+   * Returns the records of a name whose first {@code count} labels identify a node, an address or a service.
+   */
   private @Nullable List<Data> records(Name name, int count) {
     Name end = new Name(name, count);
     if (name.getLabelString(count).equalsIgnoreCase("node") && records.containsKey(end)) {
@@ -190,17 +195,21 @@ final class DnsZone {
     }
   }
 
-  /** Returns the first labels of a name, as services and tags are written. */
+  /**
+   * Returns the first {@code count} labels of a name, joined with dots and without DNS escapes.
+   */
   private static String text(Name name, int count) {
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < count; i++) {
-      byte[] label = name.getLabel(i); // Its length, then its bytes.
+      byte[] label = name.getLabel(i); // The first byte of a label is its length.
       text.append(i == 0 ? "" : ".").append(new String(label, 1, label[0], UTF_8));
     }
     return text.toString();
   }
 
-  /** Returns the zone that a name belongs to; null if this server does not answer for it. */
+  /**
+   * Returns the zone that a name belongs to; null if this server is not authoritative for it.
+   */
   @Nullable Name origin(Name name) {
     for (Name origin : origins.keySet()) {
       if (name.subdomain(origin)) {
@@ -211,8 +220,7 @@ final class DnsZone {
   }
 
   /**
-   * Returns the SOA record of a zone, which says how long a name may be taken for missing. A tag
-   * may only be on its way from one instance to another.
+   * Returns the SOA record for a negative response, which sets the negative caching TTL. For a name with a tag, this is at most the service TTL, because the tag may just be moving from one instance to another.
    */
   Data soa(Name origin, Name name) {
     for (int i = 2; i <= name.labels() - domain.labels(); i++) {
@@ -302,7 +310,9 @@ final class DnsZone {
     return new SRVRecord(domain, DClass.IN, ttl, 1, limited, instance.port(), target);
   }
 
-  /** Returns a name that has the address of an instance, and no other. */
+  /**
+   * Returns an SRV target name that resolves to the instance's address and to no other.
+   */
   private @Nullable Name target(Snapshot snapshot, Instance instance) {
     Name name = hostName(instance.node());
     InetAddress nodeAddr = snapshot.node(instance.node()).map(Node::addr).orElse(null);
@@ -312,7 +322,9 @@ final class DnsZone {
     return name(HexFormat.of().formatHex(instance.addr().getAddress()) + ".addr");
   }
 
-  /** Names the service of an address that no node has. */
+  /**
+   * Adds a PTR record that points to the service, for an instance address that belongs to no node.
+   */
   private void addReverse(Instance instance) {
     ServiceRegistration source = instance.source();
     if (source.addr() != null) {
@@ -337,7 +349,9 @@ final class DnsZone {
     }
   }
 
-  /** Makes a name known that has no records. */
+  /**
+   * Adds an empty non-terminal: a name that exists but has no records.
+   */
   private void addBranch(String name) {
     Name full = name(name);
     if (full != null) {
@@ -349,7 +363,9 @@ final class DnsZone {
     add(name, List.of(new Data(record)));
   }
 
-  /** Adds records to a name, and makes the names above it known (RFC 8020). */
+  /**
+   * Adds records to a name, and adds its ancestors as empty non-terminals (RFC 8020).
+   */
   private void add(Name name, List<Data> added) {
     List<Data> present = records.get(name);
     if (present == null) {

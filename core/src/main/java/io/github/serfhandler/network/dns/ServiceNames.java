@@ -14,33 +14,23 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The services of a product, by what stands before {@code service.PRODUCT.DOMAIN} in a name: {@code
- * web}, {@code TAG.web}, {@code _web._tcp} or {@code _web._TAG} (RFC 2782), in any case. Not
- * thread-safe while services are added.
- *
- * <p>The records of a service are made when somebody asks for it: each change in the cluster brings
- * a new zone, and all questions wait while that is made.
- *
- * <p>There is no table of all tags, as thousands of instances may have dozens each. A question with
- * a tag goes through the lists of tags of its service; most instances have the same list. Services
- * and tags may have dots; where a name can be read in two ways, the longer name of a service
- * counts.
+ * Looks up the DNS records of a product's services by the labels that precede {@code service.PRODUCT.DOMAIN}: {@code web}, {@code TAG.web}, {@code _web._tcp} or {@code _web._TAG} (RFC 2782). Lookups are case-insensitive. Not thread-safe while services are being added.
+ * <p>The records of a service are built on its first query, because every change in the cluster creates a new zone and all queries wait while it is built.
+ * <p>There is no index of tags, because thousands of instances may have dozens each. A query with a tag scans the distinct tag lists of its service, and most instances share one list. Service names and tags may contain dots; if a name is ambiguous, the longer service name takes precedence.
  */
 final class ServiceNames {
   /**
    * The records of one instance. Immutable.
-   *
-   * @param tags what its names may begin with
-   * @param srv null if it has no port, unlike other instances
-   * @param hasLoad whether clients should use it, which only SRV records can tell
+   * @param tags the tags that may prefix the service name in a query
+   * @param srv the SRV record; null if this instance has no port although other instances do
+   * @param hasLoad whether the instance's weight is above 0, which only an SRV record can express
    */
   record Entry(
       List<String> tags, DnsZone.Data address, DnsZone.@Nullable Data srv, boolean hasLoad) {}
 
   /**
    * The records of a service.
-   *
-   * @param tagged those of its instances with tags, by their list of tags
+   * @param tagged the records of the instances that have tags, grouped by tag list
    */
   private record Records(List<DnsZone.Data> all, Map<List<String>, List<DnsZone.Data>> tagged) {
     static final Records NONE = new Records(List.of(), Map.of());
@@ -63,7 +53,9 @@ final class ServiceNames {
     }
   }
 
-  /** A service whose records are made for the first question. Thread-safe. */
+  /**
+   * A service whose records are built on the first query. Thread-safe.
+   */
   private static final class Service {
     private final Supplier<Records> maker;
 
@@ -86,13 +78,14 @@ final class ServiceNames {
     }
   }
 
-  /** By their names in lower case. */
+  /**
+   * The services by lower-case name.
+   */
   private final Map<String, Service> services = new HashMap<>();
 
   /**
    * Adds a service.
-   *
-   * @param instances called once at most, on the thread of the first question for the service
+   * @param instances called at most once, on the thread of the first query for the service
    */
   void add(String service, Supplier<List<Entry>> instances) {
     services.merge(
@@ -101,7 +94,9 @@ final class ServiceNames {
         Service::with);
   }
 
-  /** Returns both together, for products whose names differ only in case. */
+  /**
+   * Merges the services of two products whose names differ only in case.
+   */
   ServiceNames with(ServiceNames other) {
     ServiceNames both = new ServiceNames();
     both.services.putAll(services);
@@ -118,7 +113,9 @@ final class ServiceNames {
     return joined(List.of(first, second));
   }
 
-  /** Returns all records, each once. */
+  /**
+   * Concatenates lists of records and removes duplicates.
+   */
   private static List<DnsZone.Data> joined(List<List<DnsZone.Data>> lists) {
     Set<DnsZone.Data> all = new LinkedHashSet<>();
     lists.forEach(all::addAll);
@@ -126,8 +123,7 @@ final class ServiceNames {
   }
 
   /**
-   * Returns the addresses of the instances, each once, then their SRV records. An instance without
-   * load has an address only if all are without.
+   * Returns the distinct address records of the instances, followed by their SRV records. An instance with weight 0 gets an address record only if all instances have weight 0.
    */
   private static List<DnsZone.Data> records(List<Entry> instances) {
     Set<DnsZone.Data> found = new LinkedHashSet<>();
@@ -165,7 +161,8 @@ final class ServiceNames {
         dot >= 0 && found.isEmpty(); ) {
       String service = lower.substring(1, dot);
       String tag = lower.substring(dot + 2);
-      boolean isTcp = tag.equals("tcp"); // Not a tag, also if an instance has it, as in Consul.
+      // As in Consul, "tcp" is the protocol and not a tag, even if an instance has such a tag.
+      boolean isTcp = tag.equals("tcp");
       found = isTcp ? List.of() : find(service, tag);
       if (isTcp || (found.isEmpty() && tag.equals("udp"))) {
         found = of(service).all();
@@ -189,8 +186,7 @@ final class ServiceNames {
   }
 
   /**
-   * Returns whether a name without records may have names below it (RFC 8020). Some resolvers ask
-   * for these first (RFC 9156): for {@code _tcp}, or for {@code b.web} if a tag is {@code a.b}.
+   * Returns whether a name without records may be an empty non-terminal (RFC 8020). Resolvers that use QNAME minimisation (RFC 9156) query such names first, for example {@code _tcp}, or {@code b.web} for the tag {@code a.b}.
    */
   boolean isPart(String name) {
     String lower = name.toLowerCase(Locale.ROOT);
@@ -209,7 +205,9 @@ final class ServiceNames {
     return isPart;
   }
 
-  /** Returns whether a text is one of the tags, or the end of a longer one. */
+  /**
+   * Returns whether a text equals one of the tags or, if {@code whole} is false, is a proper suffix of one. Ignores case.
+   */
   private static boolean hasTag(List<String> tags, String text, boolean whole) {
     for (String tag : tags) {
       int start = tag.length() - text.length();

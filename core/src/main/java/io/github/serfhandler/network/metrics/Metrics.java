@@ -25,18 +25,20 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metrics of this process. Thread-safe: the thread that follows the agent brings the state, any
- * other one reads it.
- *
- * <p>The cluster and the files are measured here; other packages add their own metrics.
+ * The metrics of this process. Thread-safe: the thread that polls the Serf agent updates the state, and any thread may read it.
+ * <p>This class measures the cluster and the files. Other packages add their own metrics.
  */
 public final class Metrics implements SnapshotListener {
-  /** The type of {@link #text} for HTTP. */
+  /**
+   * The HTTP content type of {@link #text}.
+   */
   public static final String CONTENT_TYPE = PrometheusText.CONTENT_TYPE;
 
   private static final Duration MAX_PAUSE = Duration.ofMinutes(5);
 
-  /** The last pass of the follower, and its time. */
+  /**
+   * The last discovery pass and its time.
+   */
   private record Last(PassResult result, Instant time) {}
 
   private final Clock clock;
@@ -52,8 +54,7 @@ public final class Metrics implements SnapshotListener {
   private final AtomicLong retained = new AtomicLong();
 
   /**
-   * Starts to count.
-   *
+   * Creates the metrics with all counters at zero.
    * @param nanoTime a monotonic clock in nanoseconds
    */
   public Metrics(Clock clock, LongSupplier nanoTime) {
@@ -63,31 +64,38 @@ public final class Metrics implements SnapshotListener {
     this.progressAt = nanoTime.getAsLong();
   }
 
-  /** Measures these files from now on, instead of earlier ones. */
+  /**
+   * Sets the managed files to report on, replacing any earlier ones.
+   */
   public void measure(ManagedFiles managed) {
     files = managed;
   }
 
   /**
-   * Adds metrics of another package, instead of earlier ones with the same name.
-   *
-   * @param source called on the thread of the reader
+   * Registers the metrics of another package, replacing any earlier source with the same name.
+   * @param source called on the thread that reads the metrics
    */
   public void source(String name, Consumer<MetricSink> source) {
     sources.put(name, source);
   }
 
-  /** Records that the thread that follows the agent still works. */
+  /**
+   * Records a heartbeat of the thread that polls the Serf agent.
+   */
   public void progress() {
     progressAt = nanoTime.getAsLong();
   }
 
-  /** Returns whether the thread that follows the agent has worked within the last 5 minutes. */
+  /**
+   * Returns whether the thread that polls the Serf agent has sent a heartbeat within the last 5 minutes.
+   */
   boolean isLive() {
     return nanoTime.getAsLong() - progressAt < MAX_PAUSE.toNanos();
   }
 
-  /** Returns the last state of the cluster; empty before the first answer of the agent. */
+  /**
+   * Returns the latest snapshot; empty before the Serf agent's first response.
+   */
   Optional<Snapshot> snapshot() {
     return Optional.ofNullable(last).map(one -> one.result().snapshot());
   }
@@ -116,7 +124,9 @@ public final class Metrics implements SnapshotListener {
     return text(/* usual= */ true);
   }
 
-  /** Returns those for a file of node_exporter, which has the usual names of processes itself. */
+  /**
+   * Returns the metrics for a node_exporter text file. The standard {@code process_} metrics are omitted, because node_exporter exports those names itself.
+   */
   byte[] textForNodeExporter() {
     return text(/* usual= */ false);
   }

@@ -49,7 +49,9 @@ public final class MonitoringRoutes {
                 server.requests()));
   }
 
-  /** Fails before the first snapshot, so that Prometheus keeps its targets. */
+  /**
+   * Returns the latest snapshot. Fails before the first one, so that Prometheus keeps its existing targets.
+   */
   private static Snapshot snapshot(Metrics metrics) {
     return metrics
         .snapshot()

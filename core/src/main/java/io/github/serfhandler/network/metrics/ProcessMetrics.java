@@ -13,10 +13,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Time, memory and files of this process. Stateless.
- *
- * <p>Dashboards and alerts for any program expect the names {@code process_…} of Prometheus' own
- * libraries. node_exporter has them, too, and fails if a file repeats them.
+ * Metrics about the CPU time, memory and file descriptors of this process. Stateless.
+ * <p>Generic dashboards and alerts expect the standard {@code process_…} names of the Prometheus client libraries. node_exporter exports those names too, and fails if a text file repeats them.
  */
 final class ProcessMetrics {
   private static final Path PROC = Path.of("/proc/self");
@@ -26,10 +24,9 @@ final class ProcessMetrics {
   private ProcessMetrics() {}
 
   /**
-   * Writes the metrics, some only where there is {@code /proc}.
-   *
-   * @param started when the process began
-   * @param usual whether the usual names are written, too
+   * Writes the metrics. Some are available only if {@code /proc} exists.
+   * @param started when the process started
+   * @param usual whether to write the standard {@code process_} names too
    */
   static void write(Instant started, boolean usual, PrometheusText out) {
     for (String prefix : usual ? List.of(OWN, USUAL) : List.of(OWN)) {
@@ -57,7 +54,9 @@ final class ProcessMetrics {
     }
   }
 
-  /** Writes the first number behind a word in a file of the process. */
+  /**
+   * Writes a gauge with the first number that follows a keyword in a file under {@code /proc/self}.
+   */
   private static void number(
       String file, String word, int unit, String name, String help, PrometheusText out) {
     Pattern line = Pattern.compile(word + ":?\\s+([0-9]+).*");

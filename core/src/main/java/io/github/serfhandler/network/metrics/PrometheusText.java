@@ -50,7 +50,9 @@ final class PrometheusText implements MetricSink {
     total(name, help, (double) value, labels);
   }
 
-  /** Adds a sum with a fraction; its name ends with {@code _total}. */
+  /**
+   * Adds a counter with a fractional value. Its name must end with {@code _total}.
+   */
   void total(String name, String help, double value, String... labels) {
     Labels escaped = escaped(labels);
     if (!series.add(Map.entry(name, escaped))) {
@@ -75,7 +77,7 @@ final class PrometheusText implements MetricSink {
       PrometheusTextFormatWriter.create()
           .write(out, all.build(), EscapingScheme.UNDERSCORE_ESCAPING);
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // Not in memory.
+      throw new UncheckedIOException(e); // Cannot happen with an in-memory stream.
     }
     return out.toByteArray();
   }

@@ -1,4 +1,6 @@
-/** Metrics for Prometheus, from the state of the other packages. Loaded only if it is turned on. */
+/**
+ * Prometheus metrics, derived from the state of the other packages. This package is loaded only if metrics are enabled.
+ */
 @NullMarked
 package io.github.serfhandler.network.metrics;
 

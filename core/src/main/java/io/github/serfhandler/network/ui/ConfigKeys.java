@@ -20,10 +20,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The keys of the configuration for the page. Confined to one thread.
- *
- * <p>They are spread over many sections. So a change sends those of one section, and not 10,000
- * keys again.
+ * Lists the configuration keys for the dashboard. Confined to one thread.
+ * <p>The keys are sharded over many sections, so that a change resends one section and not all of perhaps 10,000 keys.
  */
 final class ConfigKeys {
   private static final int SECTIONS = 32;
@@ -47,16 +45,17 @@ final class ConfigKeys {
   }
 
   /**
-   * What was found. Immutable.
-   *
-   * @param sections all keys, by the names of their sections
-   * @param changes what has happened to single keys, such as {@code was deleted}
+   * The result of a scan. Immutable.
+   * @param sections all keys, grouped by section name
+   * @param changes a description of the change for each changed key, such as {@code was deleted}
    */
   record Found(Map<String, Section> sections, Map<String, String> changes) {}
 
   private Set<String> products = Set.of();
 
-  /** The names of the pairs that are shown. A key never gets another name. */
+  /**
+   * A cache of the API names of the listed plain pairs. The name of a key never changes.
+   */
   private Map<Key, String> pairNames = Map.of();
 
   /** Returns all keys after a refresh of the index; empty if nothing has changed. */
@@ -78,7 +77,9 @@ final class ConfigKeys {
     return Optional.of(new Found(sections(index), changes));
   }
 
-  /** Tags and metadata of services are published by serf-handler itself. */
+  /**
+   * Returns whether a key is listed. Keys with service tags and metadata are hidden, because serf-handler publishes them itself.
+   */
   private static boolean isShown(String key) {
     return !key.startsWith(SharedMetadata.KEY_PREFIX);
   }

@@ -27,19 +27,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The dashboard at {@code /ui/}: a page, and data that the page follows with queries that wait.
- * Thread-safe.
+ * The dashboard at {@code /ui/}: a web page and the data endpoints that it watches with blocking queries. Thread-safe.
  */
 public final class Dashboard implements AutoCloseable {
   /**
-   * What the settings say. Immutable.
-   *
+   * The settings of the dashboard. Immutable.
    * @param fleet the name of the cluster; empty if it has none
-   * @param showsContents whether the page may show contents of the configuration
+   * @param showsContents whether the page may show configuration values
    * @param plainFiles the files that are written without a check or a reload
    */
   public record Options(String fleet, boolean showsContents, List<Path> plainFiles) {
-    /** Copies the list. */
     public Options {
       plainFiles = List.copyOf(plainFiles);
     }
@@ -57,14 +54,13 @@ public final class Dashboard implements AutoCloseable {
 
   /**
    * Creates a dashboard that has no data yet.
-   *
-   * @param configuration the configuration of this node
-   * @param api tells of changes of it, and who may see it
-   * @param problems what is wrong
-   * @param work what this process does for its node
+   * @param configuration the configuration store of this node
+   * @param api reports configuration changes and decides who may read the configuration
+   * @param problems the current problems
+   * @param work supplies the status of this node's files, handlers, sources and rolling updates
    * @param services the services of this node
    * @param agent returns a new connection to the Serf agent
-   * @param fleet asks the other nodes
+   * @param fleet queries the other nodes
    */
   public Dashboard(
       Options options,
@@ -95,7 +91,9 @@ public final class Dashboard implements AutoCloseable {
     api.onConfiguration((index, news) -> keys.look(index, news).ifPresent(state::show));
   }
 
-  /** Adds the page, which needs no token, and its data. */
+  /**
+   * Adds the routes for the page, which needs no token, and for its data.
+   */
   public void addTo(HttpServer server) {
     server.openRoute("GET", "/", request -> files.enter(request, "start.html"));
     server.openRoute("GET", "/ui", request -> files.enter(request, "index.html"));
@@ -104,8 +102,8 @@ public final class Dashboard implements AutoCloseable {
     server.route(
         "GET",
         "/ui/data/overview",
-        request -> { // The earlier name, which programs may know. A page from then asks for
-          // changes.
+        // This is a legacy path that programs may still use. A request with an index comes from an outdated page.
+        request -> {
           if (request.parameter("index").isPresent()) {
             throw new HttpException(410, "serf-handler was updated: reload this page");
           }
@@ -132,7 +130,9 @@ public final class Dashboard implements AutoCloseable {
         askingOthers(request -> Details.response(others.coordinates(snapshot()))));
   }
 
-  /** Returns whether a request may see the contents of a key, as with the key-value pairs. */
+  /**
+   * Returns whether a request may see the value of a key, by the same rule as in the key-value API.
+   */
   private boolean showsContents(ServerRequest request) {
     return showsContents && api.isReadable(Details.key(request).product(), request.sender());
   }
@@ -145,7 +145,9 @@ public final class Dashboard implements AutoCloseable {
     return latest;
   }
 
-  /** Answers on the only thread that may use {@link #others}. */
+  /**
+   * Wraps a handler so that it runs on the only thread that may use {@link #others}.
+   */
   private RequestHandler askingOthers(Function<ServerRequest, ServerResponse> handler) {
     return request -> {
       try {
@@ -164,17 +166,23 @@ public final class Dashboard implements AutoCloseable {
     };
   }
 
-  /** Shows a snapshot from now on. Does not wait. */
+  /**
+   * Starts showing a new snapshot. Does not block.
+   */
   public void show(Snapshot snapshot) {
     state.show(snapshot);
   }
 
-  /** Shows that the state is old, until the next snapshot. Does not wait. */
+  /**
+   * Marks the displayed state as stale until the next snapshot. Does not block.
+   */
   public void agentLost() {
     state.agentLost();
   }
 
-  /** Ends the wait of all requests, and writes the history. */
+  /**
+   * Wakes all blocking requests and saves the history.
+   */
   @Override
   public void close() {
     queries.shutdownNow();

@@ -27,7 +27,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What the dashboard shows of one node or one key, when somebody looks at it. Stateless. */
+/**
+ * Builds the details of one node or one key, which the dashboard loads on demand. Stateless.
+ */
 final class Details {
   private static final int MAX_CONTENT_BYTES = 512 * 1024;
 
@@ -39,15 +41,16 @@ final class Details {
         .orElseThrow(() -> new HttpException(400, "the parameter " + name + " is missing"));
   }
 
-  /** Returns a response with this content. */
+  /**
+   * Returns a JSON response.
+   */
   static ServerResponse response(JsonValue content) {
     byte[] body = content.compact().getBytes(UTF_8);
     return new ServerResponse(200, "application/json", StaticFiles.HEADERS, body);
   }
 
   /**
-   * Returns the tags of the node {@code name}, what is wrong with them, and the tags and metadata
-   * that applications have registered there.
+   * Returns the details of the node in the parameter {@code name}: its Serf tags, the problems with those tags, and the tags and metadata that its applications have registered.
    */
   static ServerResponse node(Snapshot snapshot, ServerRequest request) {
     Node node =
@@ -89,10 +92,8 @@ final class Details {
   }
 
   /**
-   * Returns the versions of the key {@code product}/{@code name}, the newest first, and the content
-   * of its file if somebody edited that.
-   *
-   * @param showsContents whether to add their contents, as long as they are not too long together
+   * Returns the version history, newest first, of the key in the parameters {@code product} and {@code name}. If the key's file was edited locally, its content is included too.
+   * @param showsContents whether to include the values, up to a limit on their total size
    */
   static ServerResponse config(ConfigStore store, boolean showsContents, ServerRequest request) {
     Key key = key(request);
@@ -132,14 +133,16 @@ final class Details {
     return new String(content.indented(Update.MAX_FILE_BYTES).toByteArray(), UTF_8);
   }
 
-  /** Returns the configuration in a file in the same form as its versions, or else its text. */
+  /**
+   * Formats an edited file like the stored versions if it contains a JSON object; otherwise returns its raw text.
+   */
   private static String text(byte[] file) {
     try {
       if (JsonValue.parse(file) instanceof JsonObject object) {
         return indented(object.without(Update.VERSION_MEMBER));
       }
     } catch (JsonException e) {
-      // Shown as it is.
+      // Invalid JSON is shown unchanged.
     }
     return new String(file, UTF_8);
   }

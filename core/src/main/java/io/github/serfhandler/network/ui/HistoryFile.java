@@ -19,16 +19,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The history of the dashboard on the disk, for the next process. Thread-safe.
- *
- * <p>A file can have many megabytes of names, if a version wrote it that kept the names of all
- * nodes of all changes. They are counted while the file is read, and never come into memory
- * together.
+ * Persists the dashboard's history for the next process. Thread-safe.
+ * <p>A file from an older version, which stored every node name for every change, can contain many megabytes of names. These are counted while the file is streamed, and are never all in memory at once.
  */
 final class HistoryFile {
   private static final String NAME = "dashboard.json";
 
-  /** Where the file has the names of an entry, and the times of nodes. */
+  /**
+   * The JSON nesting depth of an entry's list of names. {@link #TIMES_DEPTH} is that of the nodes' timestamps.
+   */
   private static final int NAMES_DEPTH = 4;
 
   private static final int TIMES_DEPTH = 2;
@@ -51,7 +50,9 @@ final class HistoryFile {
     this.log = log;
   }
 
-  /** Returns what an earlier process has written; empty if there is nothing that can be used. */
+  /**
+   * Reads the history of an earlier process; empty if the file is missing or unusable.
+   */
   Optional<JsonObject> read() {
     try (InputStream in = Files.newInputStream(path, LinkOption.NOFOLLOW_LINKS)) {
       return Optional.of(JsonValue.parse(shortened(in)).asObject());
@@ -66,8 +67,7 @@ final class HistoryFile {
   }
 
   /**
-   * Copies a history, but of a list of names only the first three and the number of the others, and
-   * a limited number of times.
+   * Copies a history while truncating it: each list of names is reduced to its first three names and a count of the rest, and the number of timestamps is limited.
    */
   private static byte[] shortened(InputStream in) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -111,12 +111,16 @@ final class HistoryFile {
     return out.toByteArray();
   }
 
-  /** Writes the history with the next {@link #write}. */
+  /**
+   * Sets the history that the next {@link #write} saves.
+   */
   void keep(JsonObject history) {
     latest = history;
   }
 
-  /** Writes the latest history, if it is a new one. */
+  /**
+   * Writes the latest history if it has changed.
+   */
   synchronized void write() {
     JsonObject history = latest;
     if (history != null) {

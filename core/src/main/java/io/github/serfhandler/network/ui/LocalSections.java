@@ -22,19 +22,16 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * What only this node knows: the state of its files, checks, followed stores and handlers. Not
- * thread-safe.
+ * Builds the dashboard sections with data that only this node has: the state of its files, checks, configuration sources and handlers. Not thread-safe.
  */
 final class LocalSections {
   private static final long MINUTE = 60_000;
 
   /**
    * A file as the page shows it.
-   *
-   * @param state one of {@link GroupStatus.State}, {@code reloading}, or {@code unread} if its
-   *     program cannot reload it
-   * @param reason why it is not current, in one line
-   * @param output the same with all that a program printed
+   * @param state a {@link GroupStatus.State}, {@code reloading}, or {@code unread} if the file's program fails to reload it
+   * @param reason one line that says why the file is out of date
+   * @param output the reason including the program's full output
    */
   private record ShownFile(String path, String state, String reason, String output) {
     JsonValue json() {
@@ -72,9 +69,8 @@ final class LocalSections {
   }
 
   /**
-   * A followed store.
-   *
-   * @param lastSuccess to the minute, since it changes all the time
+   * A configuration source as the page shows it.
+   * @param lastSuccess the time of the last successful sync, rounded down to the minute because it changes constantly
    */
   private record ShownStore(String name, boolean fails, int keys, long lastSuccess, String commit) {
     ShownStore(SourceStatus store) {
@@ -102,10 +98,14 @@ final class LocalSections {
   private final List<ShownFile> plainFiles;
   private Map<String, GroupStatus> groups = Map.of();
 
-  /** How often each handler has failed. */
+  /**
+   * The failure count of each handler.
+   */
   private Map<String, Long> failures = Map.of();
 
-  /** Creates it; the plain files are written without a check or a reload. */
+  /**
+   * Creates an instance. {@code plainFiles} are the files that are written without a check or a reload.
+   */
   LocalSections(Supplier<LocalStatus> work, LocalServices services, List<Path> plainFiles) {
     this.work = work;
     this.services = services;
@@ -117,7 +117,9 @@ final class LocalSections {
             .toList();
   }
 
-  /** Returns the sections as they are now, and adds reloads to the timeline. */
+  /**
+   * Returns the current sections, and adds new reloads, live updates and handler failures to the timeline.
+   */
   Map<String, Section> look(Timeline timeline, long now) {
     LocalStatus present = work.get();
     List<ShownFile> files = new ArrayList<>();

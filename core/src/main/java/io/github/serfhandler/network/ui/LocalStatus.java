@@ -8,18 +8,19 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * What this process does for its node, each part as it is now. Immutable; any thread may ask.
- *
- * @param files the files with a check, a reload or a delay, by their reload
- * @param handlers the handlers of events
- * @param sources the followed stores
- * @param rollouts the versions of configuration that are on their way to the nodes
+ * Suppliers of the current status of this node's subsystems. Immutable; any thread may call the suppliers.
+ * @param files the files with a check, a reload or a delay, grouped by reload command
+ * @param handlers the event handlers
+ * @param sources the configuration sources
+ * @param rollouts the rolling updates in progress
  */
 public record LocalStatus(
     Supplier<List<GroupStatus>> files,
     Supplier<List<HandlerStatus>> handlers,
     Supplier<List<SourceStatus>> sources,
     Supplier<List<RolloutProgress>> rollouts) {
-  /** Before the work has started. */
+  /**
+   * The empty status, which applies before the subsystems have started.
+   */
   public static final LocalStatus NONE = new LocalStatus(List::of, List::of, List::of, List::of);
 }

@@ -25,21 +25,24 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out what has changed between two readings of the members. Not thread-safe. */
+/**
+ * Detects the changes between two member lists for the dashboard. Not thread-safe.
+ */
 final class NodeHistory {
   /**
-   * A node and its past. Immutable.
-   *
-   * @param since when its state changed, in milliseconds since 1970; 0 if it was so at the start
-   * @param downSince when the services that it announces as down changed, likewise
-   * @param isMissing whether the Serf agent does not know the node since its restart
+   * A node with the times of its last changes. Immutable.
+   * @param since when the node's state last changed, in milliseconds since the epoch; 0 if it has not changed since the start
+   * @param downSince when the set of the node's down services last changed, in the same form as {@code since}
+   * @param isMissing whether the local Serf agent has not known the node since that agent restarted
    */
   record Row(Node node, long since, long downSince, boolean isMissing) {
     boolean hasFailed() {
       return node.status() == MemberStatus.FAILED;
     }
 
-    /** Returns it for the page. */
+    /**
+     * Returns the JSON for the page.
+     */
     JsonObject json() {
       List<String> services = node.services().stream().map(ServiceRegistration::toString).toList();
       List<JsonValue> tags = new ArrayList<>();
@@ -59,30 +62,40 @@ final class NodeHistory {
     }
   }
 
-  /** The time after which Serf removes a failed node as well. */
+  /**
+   * How long a missing node is listed. Serf reaps a failed node after the same time.
+   */
   private static final long MISSING_MILLIS = Duration.ofDays(1).toMillis();
 
-  /** Of all nodes together, unless the agent knows more itself. */
+  /**
+   * The limit on current and missing nodes together. It is exceeded if the Serf agent itself knows more nodes, or to keep {@link #MIN_MISSING} missing ones.
+   */
   private static final int MAX_NODES = 10_000;
 
   private static final int MIN_MISSING = 1000;
   private static final int MAX_SAVED_BYTES = 64 * 1024;
   private static final int TIME_BYTES = 20;
 
-  /** Of more tags that change together, the timeline has only the names. */
+  /**
+   * If more tags than this change together, the timeline shows only their names.
+   */
   private static final int MAX_VALUES = 2;
 
   private static final int MAX_VALUE_CHARS = 40;
 
   private final Timeline timeline;
 
-  /** When nodes failed or services went down, from an earlier process. */
+  /**
+   * The times at which nodes failed or services went down, as saved by an earlier process.
+   */
   private Map<String, Long> earlier = Map.of();
 
   private Map<String, Row> rows = Map.of();
   private boolean started;
 
-  /** When the agent answered again after a loss. */
+  /**
+   * When the Serf agent last responded again after an outage.
+   */
   private long agentReturned;
 
   NodeHistory(Timeline timeline) {
@@ -90,8 +103,7 @@ final class NodeHistory {
   }
 
   /**
-   * Returns since when nodes have failed and services are down, for {@link #restore}: the newest,
-   * as far as they have room.
+   * Returns the times at which nodes failed and services went down, for {@link #restore}. If they exceed the size limit, the newest are kept.
    */
   JsonObject saved() {
     Map<String, Long> times = new HashMap<>();
@@ -116,7 +128,9 @@ final class NodeHistory {
     return saved.build();
   }
 
-  /** Uses the times of an earlier process for what is still the same. */
+  /**
+   * Loads the times saved by an earlier process. They apply to nodes and services whose state has not changed since.
+   */
   void restore(JsonValue saved) {
     Map<String, Long> times = new HashMap<>();
     saved.asObject().members().forEach((key, time) -> times.put(key, time.asLong()));
@@ -129,10 +143,8 @@ final class NodeHistory {
 
   /**
    * Returns all nodes by name, in their natural order, and adds the changes to the timeline.
-   *
-   * @param isOtherAgent whether this is the first reading after the agent did not answer. It may
-   *     have restarted and forgotten nodes, which are then kept as missing.
-   * @param now milliseconds since 1970
+   * @param isOtherAgent whether this is the first member list after an outage of the Serf agent. The agent may have restarted and forgotten nodes, which are then listed as missing.
+   * @param now milliseconds since the epoch
    */
   Map<String, Row> update(Catalog catalog, boolean isOtherAgent, long now) {
     agentReturned = isOtherAgent ? now : agentReturned;
@@ -190,7 +202,7 @@ final class NodeHistory {
       }
       case FAILED -> timeline.add(Kind.FAILED, node.name(), "failed", now);
       case LEFT -> timeline.add(Kind.LEFT, node.name(), "left", now);
-      default -> {} // It is leaving.
+      default -> {} // A node that is still leaving gets no entry.
     }
   }
 

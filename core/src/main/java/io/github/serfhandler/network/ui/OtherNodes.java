@@ -36,13 +36,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the other nodes through the Serf agent what they have. Each call takes some seconds.
- * Confined to one thread, so that only one query runs at a time.
+ * Queries other nodes through the Serf agent for the dashboard's detail views. Each call takes a few seconds. Confined to one thread, so that only one query runs at a time.
  */
 final class OtherNodes {
   private static final long COORDINATES_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /** For each digit of the number of members, as gossip needs longer with them. */
+  /**
+   * The query timeout per decimal digit of the member count, because gossip takes longer in a larger cluster.
+   */
   private static final Duration TURNS_TIMEOUT = Duration.ofSeconds(2);
 
   private final Supplier<SerfClient> agent;
@@ -50,18 +51,17 @@ final class OtherNodes {
   private @Nullable JsonValue coordinates;
   private long coordinatesAt;
 
-  /** Creates it with a function that returns a new connection, which is closed after use. */
+  /**
+   * Creates an instance. {@code agent} returns a new connection, which is closed after use.
+   */
   OtherNodes(Supplier<SerfClient> agent, LongSupplier nanoTime) {
     this.agent = agent;
     this.nanoTime = nanoTime;
   }
 
   /**
-   * Asks all nodes of a product for a key.
-   *
-   * @return {@code nodes}: {@code [NAME, VERSION, DRIFT, TIME]} of each that has answered, with -1
-   *     for no version, and the time when the node stored it in milliseconds since 1970, by its
-   *     clock; {@code silent}: the names of the others
+   * Queries all nodes of a product for their version of a key.
+   * @return an object with two fields. {@code nodes} has {@code [NAME, VERSION, DRIFT, TIME]} for each node that responded, where VERSION is -1 if the node has none, and TIME is when the node stored it, in milliseconds since the epoch by its own clock. {@code silent} has the names of the other nodes.
    */
   JsonValue key(Snapshot snapshot, Key key) {
     Set<String> silent = ofProduct(snapshot, key.product());
@@ -96,14 +96,12 @@ final class OtherNodes {
   }
 
   /**
-   * Asks all nodes of a product for their part in its rollout. It has one at a time, which may be
-   * about several keys.
-   *
-   * @return {@code [NAME, TURN, POSITION]} of each that tells its {@link Place} in time
+   * Queries all nodes of a product for their position in its rolling update. A product has one rolling update at a time, which may cover several keys.
+   * @return {@code [NAME, TURN, POSITION]} for each node that reports its {@link Place} in time, where TURN is its batch
    */
   JsonValue turns(Snapshot snapshot, Key key) {
     List<String> all = alive(snapshot);
-    // To its end, or Serf logs an error. So it is short, and the page asks again for who is late.
+    // The query must run until its timeout, or Serf logs an error. The timeout is therefore short, and the page asks again for late nodes.
     QueryRequest.Builder question =
         Queries.STATUS
             .request("")
@@ -127,7 +125,7 @@ final class OtherNodes {
   private static Optional<Place> place(NodeStatus status, Key key) {
     return status.rollouts().stream()
         .filter(rollout -> rollout.key().product().equals(key.product()))
-        // An answer may have no room for all keys; one that was taken back is there for a moment.
+        // A response may not have room for all keys, and a key that was rolled back is still listed briefly.
         .min(Comparator.comparing(rollout -> !rollout.key().equals(key)))
         .map(RolloutProgress::place)
         .filter(place -> !place.equals(Place.UNKNOWN));
@@ -162,8 +160,7 @@ final class OtherNodes {
   }
 
   /**
-   * Returns the network coordinates of the alive nodes: {@code [NAME, ADJUSTMENT, HEIGHT, X, Y,
-   * …]}, in microseconds. {@link Coordinate#distanceTo} says how to get a round-trip time.
+   * Returns the network coordinates of the live nodes as {@code [NAME, ADJUSTMENT, HEIGHT, X, Y, …]}, in microseconds. {@link Coordinate#distanceTo} shows how to compute a round-trip time from them.
    */
   JsonValue coordinates(Snapshot snapshot) {
     JsonValue last = coordinates;

@@ -13,18 +13,15 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * What the page shows at one time, in sections. Thread-safe.
- *
- * <p>With thousands of nodes a section has megabytes of JSON. It is written only when a page asks
- * for it, and pages that ask for the same sections get the same answer.
+ * The dashboard's data at one point in time, divided into sections. Thread-safe.
+ * <p>With thousands of nodes, a section has megabytes of JSON. It is serialized only when a page requests it, and pages that request the same sections share one response.
  */
 final class Overview {
   private static final int MAX_ANSWERS = 2;
 
   /**
-   * A section; two are equal if their contents are. Immutable.
-   *
-   * @param content what the JSON is made of
+   * A section of the dashboard's data. Two sections are equal if their contents are. Immutable.
+   * @param content the data from which the JSON is produced
    * @param writer appends the JSON
    */
   record Section(Object content, Consumer<Utf8Buffer> writer) {
@@ -59,7 +56,9 @@ final class Overview {
 
   private final Map<String, Section> sections;
 
-  /** The last answers, by the names of their sections. */
+  /**
+   * A cache of the latest responses, keyed by the names of their sections.
+   */
   @GuardedBy("this")
   private final Map<Set<String>, ServerResponse> answers = new LinkedHashMap<>();
 
@@ -71,7 +70,9 @@ final class Overview {
     return sections;
   }
 
-  /** Returns an answer with the index of this state and some of its sections. */
+  /**
+   * Returns a response with the given index and the named sections.
+   */
   synchronized ServerResponse answer(long index, Set<String> names) {
     ServerResponse known = answers.get(names);
     if (known != null) {

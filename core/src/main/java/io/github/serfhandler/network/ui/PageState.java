@@ -33,16 +33,15 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the page shows, and the queries that wait for a change of it. Thread-safe.
- *
- * <p>It consists of sections. One thread makes them: from each snapshot, after each look at the
- * {@link ProblemList}, which is every second, and after changes of the configuration. If one has
- * changed, it wakes the queries, and each page gets the sections that it does not have.
+ * The dashboard's current data and the blocking queries that wait for it to change. Thread-safe.
+ * <p>The data consists of sections. One thread rebuilds them after each snapshot, after each evaluation of the {@link ProblemList}, which happens every second, and after configuration changes. If a section has changed, the thread wakes the queries, and each page receives only the sections that it lacks.
  */
 final class PageState implements AutoCloseable {
   private static final String ALL = "all";
 
-  /** How often the history is written. */
+  /**
+   * The interval at which the history is saved.
+   */
   private static final long KEEP_MILLIS = 60_000;
 
   private static final long CLOSE_MILLIS = 1000;
@@ -57,28 +56,31 @@ final class PageState implements AutoCloseable {
   private final ExecutorService executor;
   private final IndexedData<Overview> data;
 
-  // Used by the executor's thread.
+  // Confined to the executor thread.
   private final Timeline timeline = new Timeline();
   private final NodeHistory history = new NodeHistory(timeline);
   private final LocalSections local;
   private final Map<String, Section> sections = new HashMap<>();
   private final long started;
 
-  /** Since when the Serf agent does not answer; 0 if it does. */
+  /**
+   * The time at which the Serf agent stopped responding; 0 while it responds.
+   */
   private long agentLost;
 
   private long keptAt;
 
   private volatile @Nullable Snapshot shown;
 
-  /** A snapshot that the thread has not seen yet. */
+  /**
+   * A snapshot that the executor thread has not processed yet.
+   */
   private final AtomicReference<@Nullable Snapshot> next = new AtomicReference<>();
 
   /**
    * Creates a state that is empty until the first snapshot.
-   *
    * @param name the name of the cluster; may be empty
-   * @param page changes with the files of the page
+   * @param page a version string that changes with the page's scripts
    */
   PageState(
       String name,
@@ -106,7 +108,9 @@ final class PageState implements AutoCloseable {
     problems.onLook(() -> executor.execute(this::update));
   }
 
-  /** Continues the history of an earlier process. */
+  /**
+   * Restores the history that an earlier process saved.
+   */
   private void restore(JsonObject saved) {
     try {
       timeline.restore(saved.required("changes"));
@@ -122,7 +126,9 @@ final class PageState implements AutoCloseable {
     return shown;
   }
 
-  /** Returns the sections that a page does not have, once there are any. */
+  /**
+   * Returns the sections that changed after the query's index, waiting until there are any.
+   */
   CompletionStage<ServerResponse> await(BlockingQuery wait) {
     fleet.look(/* isUrgent= */ true);
     long known = data.known(wait.index());
@@ -136,9 +142,11 @@ final class PageState implements AutoCloseable {
     return version.data().answer(version.index(), changed);
   }
 
-  /** Shows a snapshot from now on. Does not wait. */
+  /**
+   * Starts showing a new snapshot. Does not block.
+   */
   void show(Snapshot snapshot) {
-    // While one is compared, only the latest waits: each may have thousands of nodes.
+    // While a snapshot is being processed, only the latest one is queued, because each may have thousands of nodes.
     if (next.getAndSet(snapshot) == null) {
       executor.execute(this::showNext);
     }
@@ -146,7 +154,8 @@ final class PageState implements AutoCloseable {
 
   private void showNext() {
     Snapshot snapshot = next.getAndSet(null);
-    boolean mayHaveForgotten = agentLost > 0; // It may have restarted.
+    // The Serf agent may have restarted during the outage.
+    boolean mayHaveForgotten = agentLost > 0;
     agentLost = 0;
     if (snapshot == null || snapshot.equals(shown)) {
       update();
@@ -159,7 +168,9 @@ final class PageState implements AutoCloseable {
     update();
   }
 
-  /** Shows these keys of the configuration from now on. Does not wait. */
+  /**
+   * Starts showing the given configuration keys. Does not block.
+   */
   void show(ConfigKeys.Found found) {
     executor.execute(
         () -> {
@@ -170,7 +181,9 @@ final class PageState implements AutoCloseable {
         });
   }
 
-  /** Shows that the state is old, until the next snapshot. Does not wait. */
+  /**
+   * Marks the displayed state as stale until the next snapshot. Does not block.
+   */
   void agentLost() {
     executor.execute(
         () -> {
@@ -179,7 +192,9 @@ final class PageState implements AutoCloseable {
         });
   }
 
-  /** Looks for changes, and wakes the requests that wait if there is one. */
+  /**
+   * Rebuilds the sections, and wakes the blocking queries if any section has changed.
+   */
   private void update() {
     Snapshot snapshot = shown;
     long now = clock.millis();
@@ -218,7 +233,9 @@ final class PageState implements AutoCloseable {
     }
   }
 
-  /** Lets the history be written: now and then, as it is longer than most changes. */
+  /**
+   * Hands the current history to the history file. This is done only periodically, because the history is larger than most changes.
+   */
   private void keepHistory() {
     keptAt = clock.millis();
     historyFile.keep(
@@ -228,7 +245,9 @@ final class PageState implements AutoCloseable {
             .build());
   }
 
-  /** Ends the wait of all requests, and writes the history. */
+  /**
+   * Wakes all blocking queries and saves the history.
+   */
   @Override
   public void close() {
     problems.onLook(() -> {});

@@ -16,11 +16,15 @@ import io.github.serfhandler.network.ui.Overview.Section;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What the page needs beside the nodes to show the way of a request. Stateless. */
+/**
+ * Builds the dashboard sections that, together with the nodes, show how traffic flows from consumers to instances. Stateless.
+ */
 final class ServiceSections {
   private ServiceSections() {}
 
-  /** Returns who uses which service, and what it sees of it. */
+  /**
+   * Returns the section that lists the consumers of each service and which instances they can reach.
+   */
   static Section uses(List<ConsumerReport> uses) {
     return Section.of(uses, ServiceSections::json);
   }
@@ -40,9 +44,7 @@ final class ServiceSections {
   }
 
   /**
-   * Returns {@code [NODE, SERVICE]} of the instances that files and load balancers are given
-   * although they are out of service or gone: the last ones of a service, and those that the
-   * mass-loss guard keeps.
+   * Returns {@code [NODE, SERVICE]} for each instance that stays in rotation although it is down or gone: the last instances of a service, which fail open, and those that the mass-loss guard retains.
    */
   static Section kept(Snapshot snapshot) {
     Catalog catalog = snapshot.catalog();

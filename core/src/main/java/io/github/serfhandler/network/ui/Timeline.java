@@ -14,12 +14,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last changes in the cluster, the newest first. Not thread-safe. Times are in milliseconds
- * since 1970.
- *
- * <p>Equal changes are one entry if less than 10 seconds are between them, and less than 10 minutes
- * if they have the same subject. So a node that fails again and again does not hide the others: its
- * entry says how often.
+ * The recent changes in the cluster, which the dashboard lists newest first. Not thread-safe. Times are in milliseconds since the epoch.
+ * <p>Changes of the same kind and description are merged into one entry if they are less than 10 seconds apart, or less than 10 minutes if they also have the same subject. A flapping node therefore does not hide other changes; its entry shows a count.
  */
 final class Timeline {
   static final int MAX_ENTRIES = 150;
@@ -29,10 +25,14 @@ final class Timeline {
   private static final int MAX_NAMES = 3;
   private static final int MAX_BYTES = 64 * 1024;
 
-  /** Of an entry without its texts. */
+  /**
+   * The estimated size of an entry without its strings.
+   */
   private static final int ENTRY_BYTES = 100;
 
-  /** What has changed. */
+  /**
+   * The category of a change.
+   */
   enum Kind {
     JOINED,
     FAILED,
@@ -47,8 +47,7 @@ final class Timeline {
   }
 
   /**
-   * The same change of one or more subjects. It keeps the first three names, as the page shows
-   * them, and counts the others: the names of a large fleet would fill the memory.
+   * One change that affects one or more subjects. The entry keeps the first three names, which the page shows, and only counts the others, because the names in a large cluster would exhaust the heap.
    */
   private static final class TimelineEntry {
     final Kind kind;
@@ -58,10 +57,14 @@ final class Timeline {
     long last;
     int others;
 
-    /** How often it has happened; 0 if an earlier version has not counted that. */
+    /**
+     * How often the change has occurred; 0 if the entry was saved by an older version that did not count.
+     */
     long times;
 
-    /** The others, as long as they have to be told apart. */
+    /**
+     * The hashes of the subjects counted in {@link #others}, kept for deduplication while the entry can still grow.
+     */
     @Nullable HashSetOfInts counted;
 
     TimelineEntry(Kind kind, String what, long time) {
@@ -111,7 +114,9 @@ final class Timeline {
       return json.build();
     }
 
-    /** Returns all that {@link #parse} needs. */
+    /**
+     * Serializes the entry for {@link #parse}.
+     */
     JsonObject saved() {
       return JsonObject.builder()
           .put("kind", kind.name())
@@ -136,7 +141,7 @@ final class Timeline {
       for (JsonValue subject : saved.required("subjects").asArray()) {
         if (subject instanceof JsonText name) {
           entry.add(name.asText());
-        } else { // See HistoryFile.
+        } else { // HistoryFile replaces the rest of a long list of names with their count.
           entry.others += (int) subject.asLong();
         }
       }
@@ -151,7 +156,7 @@ final class Timeline {
 
     /** Returns whether the element is new. */
     boolean add(int element) {
-      int value = element == 0 ? 1 : element; // 0 marks a free place.
+      int value = element == 0 ? 1 : element; // 0 marks an empty slot.
       int at = place(table, value);
       if (table[at] == value) {
         return false;
@@ -170,7 +175,9 @@ final class Timeline {
       return true;
     }
 
-    /** Returns where a value is, or where it belongs. */
+    /**
+     * Returns the slot that holds a value, or the empty slot where it belongs.
+     */
     private static int place(int[] table, int value) {
       int at = (value * 0x9e3779b9) >>> 7 & (table.length - 1);
       while (table[at] != 0 && table[at] != value) {
@@ -180,16 +187,22 @@ final class Timeline {
     }
   }
 
-  /** The newest last. */
+  /**
+   * The entries, oldest first.
+   */
   private final List<TimelineEntry> entries = new ArrayList<>();
 
   /** The problems of the last call of {@link #follow}. */
   private Set<String> problems = Set.of();
 
-  /** The result of {@link #json} until the next change. */
+  /**
+   * The cached result of {@link #json}; null after a change.
+   */
   private @Nullable JsonArray shown;
 
-  /** Adds a change, such as {@code web1} and {@code failed}, or {@code : shop/web went down}. */
+  /**
+   * Adds a change, for example the subject {@code web1} with the description {@code failed} or {@code : shop/web went down}.
+   */
   void add(Kind kind, String subject, String what, long now) {
     shown = null;
     for (int i = entries.size() - 1; i >= 0; i--) {
@@ -216,8 +229,7 @@ final class Timeline {
   }
 
   /**
-   * Adds the problems of a node that have begun or ended since the last call. Those of other nodes
-   * are known only while somebody looks.
+   * Adds entries for this node's problems that have appeared or been resolved since the last call. Problems of other nodes are omitted, because they are known only while a client is watching.
    */
   void follow(List<Problem> found, long now) {
     Set<String> present = new HashSet<>();

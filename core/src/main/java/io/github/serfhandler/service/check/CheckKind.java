@@ -7,11 +7,8 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of the ways in which a check finds out whether its service works.
- *
- * <p>A new kind that asks a server is one {@link Probe} and one line here. Its name is then a key
- * in the settings ({@code tcp}), a member of registrations ({@code TCP}) and a key in Consul's
- * definition files.
+ * The supported types of health check.
+ * <p>To add a network check, write a {@link Probe} and add a constant here. The constant's name then becomes a key in the settings ({@code tcp}), a JSON field in registrations ({@code TCP}) and a key in Consul's definition files.
  */
 public enum CheckKind {
   HTTP("URL", HttpCheck::of),
@@ -20,18 +17,24 @@ public enum CheckKind {
   GRPC("HOST:PORT[/SERVICE]", GrpcCheck::of),
   /** Runs a program: see {@link ProgramCheck}. */
   RUN,
-  /** Waits for reports of the service itself. */
+  /**
+   * Expects periodic status reports from the service itself.
+   */
   TTL,
-  /** Follows the checks of another service of this node. */
+  /**
+   * Mirrors the checks of another service on this node.
+   */
   ALIAS;
 
-  /** The kinds that ask a server; their target is one text. */
+  /**
+   * The kinds that probe a server over the network. Their target is a single string.
+   */
   public static final List<CheckKind> PROBING =
       Arrays.stream(values()).filter(kind -> kind.probes != null).toList();
 
   private final String form;
 
-  @SuppressWarnings("ImmutableEnumChecker") // A static method.
+  @SuppressWarnings("ImmutableEnumChecker") // Always a reference to a static method.
   private final @Nullable BiFunction<String, CheckOptions, Probe> probes;
 
   CheckKind() {
@@ -43,19 +46,22 @@ public enum CheckKind {
     this.probes = probes;
   }
 
-  /** Returns its name in the settings and in the answers of the HTTP API. */
+  /**
+   * Returns the name of this kind in the settings and in HTTP API responses.
+   */
   public String type() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** Returns how people write the target of one that asks a server, as {@code HOST:PORT}. */
+  /**
+   * Returns the target syntax of a network check, such as {@code HOST:PORT}.
+   */
   public String form() {
     return form;
   }
 
   /**
-   * Returns what a check asks its server; null if it asks none.
-   *
+   * Creates the probe for a target, or returns null if this kind is not a network check.
    * @throws IllegalArgumentException if the target is invalid
    */
   @Nullable Probe probe(List<String> target, CheckOptions options) {

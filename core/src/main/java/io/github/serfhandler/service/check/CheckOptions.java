@@ -9,16 +9,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What only some checks have. Immutable.
- *
- * @param notes for people; may be empty
- * @param request what an http check sends
- * @param tls whether a grpc check speaks TLS
- * @param serverName the name that a server with TLS expects; empty for the host of the target
- * @param warningFails whether a warning takes the service out of use
- * @param warnAfter failures in a row after which a check warns that has not failed yet; 0 for never
- * @param separate whether it was registered by itself, and not with its service
- * @param unused members of the registration that change nothing, for clients that compare them
+ * The optional settings of a health check. Immutable.
+ * @param notes free text for operators; may be empty
+ * @param request the request that an http check sends
+ * @param tls whether a grpc check uses TLS
+ * @param serverName the TLS server name; empty for the host of the target
+ * @param warningFails whether a warning takes the service out of rotation
+ * @param warnAfter the number of consecutive failures after which a check that is not critical yet changes to warning; 0 for never
+ * @param separate whether the check was registered separately from its service
+ * @param unused JSON fields of the registration that have no effect, kept for clients that compare them
  * @param verifiesCertificate whether a check over TLS verifies the server's certificate and name
  */
 public record CheckOptions(
@@ -32,29 +31,31 @@ public record CheckOptions(
     JsonObject unused,
     boolean verifiesCertificate) {
 
-  /** Nothing of all this. */
+  /**
+   * The defaults, with no option set.
+   */
   public static final CheckOptions NONE =
       new CheckOptions("", Request.GET, false, "", false, 0, false, JsonObject.EMPTY);
 
   /**
-   * What an http check sends beside its URL. Immutable.
-   *
-   * @param method in upper case
-   * @param header the values of each header by its name
-   * @param body may be empty
-   * @param hasRedirects whether it follows redirects
+   * The parts of an http check's request other than the URL. Immutable.
+   * @param method the HTTP method in upper case
+   * @param header the header values by header name
+   * @param body the request body; may be empty
+   * @param hasRedirects whether the check follows redirects
    */
   public record Request(
       String method, SortedMap<String, List<String>> header, String body, boolean hasRedirects) {
-    /** A GET without headers of its own. */
+    /**
+     * A GET request without custom headers.
+     */
     public static final Request GET = new Request("GET", Map.of(), "");
 
     private static final int MAX_HEADERS = 64;
 
     /**
-     * Checks the values.
-     *
-     * @throws IllegalArgumentException with one line that does not repeat a value
+     * Validates the request.
+     * @throws IllegalArgumentException with a one-line message that does not include the invalid value
      */
     public Request {
       if (!method.matches("[A-Z]{1,20}")) {
@@ -79,7 +80,9 @@ public record CheckOptions(
       header = Collections.unmodifiableSortedMap(copy);
     }
 
-    /** Creates one with headers in any order that follows redirects. */
+    /**
+     * Creates a request that follows redirects. The headers may be in any order.
+     */
     public Request(String method, Map<String, List<String>> header, String body) {
       this(method, new TreeMap<>(header), body, /* hasRedirects= */ true);
     }
@@ -107,12 +110,16 @@ public record CheckOptions(
         /* verifiesCertificate= */ false);
   }
 
-  /** Returns how a check connects to a server over TLS. */
+  /**
+   * Returns the TLS settings for a connection to the endpoint.
+   */
   CheckTls tlsAt(InetSocketAddress place, String protocol) {
     return new CheckTls(serverAt(place), protocol, verifiesCertificate);
   }
 
-  /** Returns the name that a server with TLS expects. */
+  /**
+   * Returns the TLS server name: the configured name, or else the host of the endpoint.
+   */
   String serverAt(InetSocketAddress place) {
     return serverName.isEmpty() ? place.getHostString() : serverName;
   }

@@ -4,10 +4,9 @@ import io.github.serfhandler.client.SafeText;
 
 /**
  * The result of one run of a check. Immutable.
- *
- * @param status never {@link HealthStatus#PENDING}, but without meaning if there is a problem
+ * @param status never {@link HealthStatus#PENDING}; meaningless if {@code problem} is set
  * @param output one line that explains the status
- * @param problem why the check could not run, which says nothing about the service; otherwise empty
+ * @param problem why the check could not run, which says nothing about the health of the service; empty if it ran
  */
 public record CheckResult(HealthStatus status, String output, String problem) {
   private static final int MAX_OUTPUT = 500;
@@ -22,12 +21,16 @@ public record CheckResult(HealthStatus status, String output, String problem) {
     return SafeText.shorten(SafeText.replace(start, ' ').strip(), MAX_OUTPUT);
   }
 
-  /** Returns the result of a run. */
+  /**
+   * Returns the result of a check that ran.
+   */
   public static CheckResult of(HealthStatus status, String output) {
     return new CheckResult(status, output, "");
   }
 
-  /** Returns the result that an application reports, without what looks like a password. */
+  /**
+   * Returns a result that an application has reported, with anything that looks like a password masked.
+   */
   public static CheckResult reported(HealthStatus status, String output) {
     return of(status, CheckSecrets.withoutPasswords(line(output)));
   }

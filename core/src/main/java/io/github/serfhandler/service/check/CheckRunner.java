@@ -35,45 +35,49 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs checks concurrently: none waits for a check of another user, however long that takes.
- * Confined to one thread, but for {@link #wakeup} and {@link #close}.
- *
- * <p>That thread does the traffic of all {@linkplain Probe probes}, so that one that hangs costs
- * some kilobytes. A program, and the lookup of a name, need a thread of their own. The time for a
- * lookup is not taken from that of the service. If it fails or takes longer than the timeout, the
- * last addresses of the name count; without any, the check cannot run.
- *
- * <p>Each unprivileged user has a {@link UserQuota} of connections and of lookups, so that checks
- * that hang cannot use up memory, file descriptors or threads. A check that has waited for a
- * connection for its interval, or for a minute, cannot run. Only the settings can define programs.
+ * Runs health checks concurrently, so that one user's slow checks never delay another user's. Confined to one thread, except for {@link #wakeup} and {@link #close}.
+ * <p>That thread does the non-blocking I/O of all {@linkplain Probe probes}, so a hanging probe costs only a few kilobytes. Each program and each name lookup needs its own thread. Lookup time does not count against the timeout of the probe. If a lookup fails or exceeds the timeout, the last known addresses of the name are used; if there are none, the check cannot run.
+ * <p>Each unprivileged user has a {@link UserQuota} for connections and one for lookups, so that hanging checks cannot exhaust memory, file descriptors or threads. A check that has waited for the connection quota for its interval, or for one minute, is reported as unable to run. Only the settings can define checks that run programs.
  */
 public final class CheckRunner implements Closeable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /** More programs wait for the first ones. Two threads and a process each are needed. */
+  /**
+   * Maximum number of concurrent check programs; further ones are queued. Each needs a process and two threads.
+   */
   private static final int MAX_PROGRAMS = 512;
 
   private static final int MAX_LOOKUPS = 256;
   private static final int MAX_LOOKUPS_PER_USER = 32;
   private static final int MAX_CONNECTIONS_PER_USER = 256;
 
-  /** The checks of a user get at most one part of this many of the file descriptors. */
+  /**
+   * The checks of one user may use at most the file descriptor limit divided by this number.
+   */
   private static final int FILES_SHARE = 8;
 
-  /** Also bounds the queue, in which checks stay after they were deregistered. */
+  /**
+   * Maximum time that a check waits for the connection quota. This also bounds the queue, because deregistered checks stay in it.
+   */
   private static final long MAX_QUEUED_NANOS = Duration.ofMinutes(1).toNanos();
 
   private static final int MAX_KNOWN_NAMES = 4096;
   private static final long THREAD_SECONDS = 20;
   private static final long MAX_WAIT_NANOS = Duration.ofDays(1).toNanos();
 
-  /** A pause of this process that is not taken from the time of the services. */
+  /**
+   * A stall of this thread of at least this length extends the deadlines of all running probes.
+   */
   private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();
 
-  /** An address of this machine refuses at once, if it does. */
+  /**
+   * Timeout for probing the advertised address. It is short because a local address refuses a connection immediately or not at all.
+   */
   private static final long REFUSAL_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** The longest time for {@link #close}. */
+  /**
+   * Maximum time that {@link #close} blocks.
+   */
   public static final Duration CLOSE_TIMEOUT = ProgramRunner.END.plusSeconds(1);
 
   private final Function<String, List<InetAddress>> resolver;
@@ -81,7 +85,9 @@ public final class CheckRunner implements Closeable {
   private final ThreadPoolExecutor programThreads = threads("check", MAX_PROGRAMS);
   private final ThreadPoolExecutor lookupThreads = threads("check-lookup", MAX_LOOKUPS);
 
-  /** What other threads have for the one that uses this. */
+  /**
+   * Tasks that other threads submit to the runner's thread.
+   */
   private final Queue<Runnable> events = new ConcurrentLinkedQueue<>();
 
   private volatile boolean isWoken;
@@ -90,10 +96,14 @@ public final class CheckRunner implements Closeable {
   private final UserQuota<Traffic> connectionQuota;
   private final UserQuota<Lookup> lookupQuota = new UserQuota<>(MAX_LOOKUPS_PER_USER);
 
-  /** When the thread last began to look at what has arrived. */
+  /**
+   * When the runner's thread last returned from the selector, in {@link System#nanoTime} units.
+   */
   private long resumed = System.nanoTime();
 
-  /** The names that are being looked up, with the checks that wait for them. */
+  /**
+   * The host names whose lookup is in progress, each with the checks that wait for it.
+   */
   private final Map<String, Set<Traffic>> lookups = new HashMap<>();
 
   private final Map<String, List<InetAddress>> knownNames =
@@ -111,9 +121,8 @@ public final class CheckRunner implements Closeable {
   }
 
   /**
-   * Creates a runner without threads.
-   *
-   * @param resolver returns the addresses of a host; none if they are unknown. It may take long.
+   * Creates a runner. Threads are started on demand.
+   * @param resolver returns the addresses of a host, or an empty list if the host is unknown; may block
    */
   CheckRunner(Function<String, List<InetAddress>> resolver) {
     this(resolver, OpenFiles.connections(MAX_CONNECTIONS_PER_USER, FILES_SHARE));
@@ -150,12 +159,10 @@ public final class CheckRunner implements Closeable {
   }
 
   /**
-   * Starts a run of a check.
-   *
-   * @param owner who has registered the check
-   * @param announced where others look for the service; null if nobody knows. If this machine has
-   *     the address, a service that only works at a loopback address fails
-   * @param done takes the result, on any thread
+   * Starts one run of a check.
+   * @param owner the user who registered the check
+   * @param announced the advertised address of the service; null if unknown. If the address belongs to this machine, a service that listens only on a loopback address fails the check.
+   * @param done receives the result, on any thread
    */
   public void start(
       CheckSpec spec,
@@ -172,12 +179,14 @@ public final class CheckRunner implements Closeable {
     }
     try {
       programThreads.execute(() -> run(spec, done));
-    } catch (OutOfMemoryError e) { // No thread.
+    } catch (OutOfMemoryError e) { // No thread could be created.
       done.accept(CheckResult.problem(e.getMessage() + "; raise the limits of serf-handler"));
     }
   }
 
-  /** Starts the checks and lookups that the quotas of their users allow now. */
+  /**
+   * Starts the queued checks and lookups for which their users have free quota.
+   */
   private void startWaiting() {
     while (true) {
       Traffic traffic = connectionQuota.next();
@@ -196,8 +205,9 @@ public final class CheckRunner implements Closeable {
     try {
       done.accept(ProgramCheck.run(spec, programs));
     } catch (InterruptedException e) {
-      // Closed.
-    } catch (RuntimeException | Error e) { // For example no memory, or no thread.
+      // The runner was closed.
+    // For example, the JVM is out of memory or cannot create a thread.
+    } catch (RuntimeException | Error e) {
       done.accept(fault(spec, e));
     }
   }
@@ -210,7 +220,9 @@ public final class CheckRunner implements Closeable {
     return CheckResult.problem(CheckSecrets.hide(spec, fault.toString()));
   }
 
-  /** Ends {@link #work} soon. */
+  /**
+   * Makes {@link #work} return promptly. Thread-safe.
+   */
   public void wakeup() {
     isWoken = true;
     Selector current = selector;
@@ -219,11 +231,13 @@ public final class CheckRunner implements Closeable {
     }
   }
 
-  /** Continues all checks until something has happened, or the time is over. */
+  /**
+   * Waits at most {@code nanos} for I/O, a deadline or a wakeup, and then advances all running checks.
+   */
   public void work(long nanos) throws IOException {
     Selector current = selector();
     long begin = System.nanoTime();
-    extend(begin - resumed); // Other checks needed this thread.
+    extend(begin - resumed); // The thread was busy with other checks since the last call.
     long wait = isWoken ? 0 : nanos;
     for (Traffic one : open) {
       wait = Math.min(wait, one.deadline - begin);
@@ -236,12 +250,13 @@ public final class CheckRunner implements Closeable {
       int unused = current.select(wait / 1_000_000 + 1);
     }
     resumed = System.nanoTime();
-    extend(resumed - begin - wait); // The machine was busy, or this process stopped.
+    // The wait overran if the machine was overloaded or this process was suspended.
+    extend(resumed - begin - wait);
     isWoken = false;
     for (Runnable event = events.poll(); event != null; event = events.poll()) {
       event.run();
     }
-    // What has arrived counts, however late this thread is.
+    // Process received data before timeouts, so that a delay of this thread does not fail a check.
     List<SelectionKey> ready = List.copyOf(current.selectedKeys());
     current.selectedKeys().clear();
     ready.forEach(key -> ((Traffic) key.attachment()).proceed());
@@ -253,7 +268,9 @@ public final class CheckRunner implements Closeable {
     startWaiting();
   }
 
-  /** Gives all services more time after a pause of this thread. */
+  /**
+   * Extends the deadlines of all running probes after this thread has stalled.
+   */
   private void extend(long pause) {
     if (pause >= PAUSE_NANOS) {
       open.forEach(one -> one.deadline += pause);
@@ -275,30 +292,42 @@ public final class CheckRunner implements Closeable {
             HostPort.LOCALHOST, Addresses.text(announced.getAddress()) + ":" + announced.getPort());
   }
 
-  /** The traffic for one run of a check that asks a server. */
+  /**
+   * The state of one run of a network check.
+   */
   private final class Traffic {
     private final CheckSpec spec;
     private final Owner owner;
     private final @Nullable InetSocketAddress announced;
     private final Consumer<CheckResult> done;
 
-    /** What it asks now: that of the check, one after a redirect, or the announced address. */
+    /**
+     * The current probe: the check's own, a redirect, or a probe of the advertised address.
+     */
     private Probe probe;
 
-    /** Whether it asks the service at a loopback address. */
+    /**
+     * Whether the check probes the service's advertised port on a loopback address.
+     */
     private boolean isInside;
 
-    /** The result from there, while it connects to the announced address. */
+    /**
+     * The result from the loopback address, held while the advertised address is probed.
+     */
     private @Nullable CheckResult inside;
 
     private Deque<InetAddress> addresses = new ArrayDeque<>();
 
-    /** The lookup for which it waits; null if it does not. */
+    /**
+     * The name lookup that this run is waiting for, or null.
+     */
     private @Nullable Lookup lookup;
 
     private Probe.@Nullable Link link;
 
-    /** When the time for the service is over, for the lookup of its name, or for the quota. */
+    /**
+     * The deadline of the current step: waiting for the quota, looking up the name, or probing.
+     */
     private long deadline;
 
     private long left;
@@ -333,7 +362,9 @@ public final class CheckRunner implements Closeable {
       }
     }
 
-    /** Takes the addresses of the host; none if they are unknown. */
+    /**
+     * Starts connecting to the resolved addresses. If there are none, the check cannot run.
+     */
     void connect(List<InetAddress> found) {
       lookup = null;
       if (found.isEmpty()) {
@@ -394,12 +425,12 @@ public final class CheckRunner implements Closeable {
         current.proceed();
         Verdict verdict = probe.verdict(current);
         if (verdict != null) {
-          close(); // First: see Connection.close().
+          close(); // Close first; see ProbeConnection.close().
           finish(current, verdict);
         }
       } catch (IOException e) {
         if (current.isConnected()) {
-          addresses.clear(); // It works there, or nowhere.
+          addresses.clear(); // A server accepted the connection, so do not try the other addresses.
         }
         next(e);
       } catch (RuntimeException | Error e) {
@@ -432,7 +463,8 @@ public final class CheckRunner implements Closeable {
                 "%d other checks of the same user are in progress, which is the limit; shorten their Timeout, or register with the API token"
                     .formatted(connectionQuota.limit())));
       } else if (late != null) {
-        if (lookupQuota.isWaiting(owner, late)) { // A running one keeps its thread.
+        // A running lookup stays in the quota because it still occupies a thread.
+        if (lookupQuota.isWaiting(owner, late)) {
           lookupQuota.remove(owner, late);
         }
         lookups.getOrDefault(late.host, new HashSet<>()).remove(this);
@@ -450,7 +482,7 @@ public final class CheckRunner implements Closeable {
       CheckResult result =
           CheckResult.of(verdict.status(), CheckSecrets.hide(spec, verdict.text()));
       if (inside != null) {
-        end(inside); // Only a refusal counts.
+        end(inside); // At the advertised address, only a refused connection fails the check.
       } else if (isInside && announced != null && result.status() != HealthStatus.CRITICAL) {
         inside = result;
         left = Math.min(spec.timeout().toNanos(), REFUSAL_NANOS);
@@ -489,7 +521,9 @@ public final class CheckRunner implements Closeable {
     }
   }
 
-  /** Lets a check wait for a running lookup of the same name, and returns whether there is one. */
+  /**
+   * Attaches a check to a running lookup of the same name. Returns false if there is no such lookup.
+   */
   private boolean join(Lookup lookup) {
     Set<Traffic> waiting = lookups.get(lookup.host);
     if (waiting != null) {
@@ -512,7 +546,7 @@ public final class CheckRunner implements Closeable {
             events.add(() -> resolved(lookup, found));
             wakeup();
           });
-    } catch (OutOfMemoryError e) { // No thread.
+    } catch (OutOfMemoryError e) { // No thread could be created.
       resolved(lookup, List.of());
     }
   }
@@ -536,8 +570,7 @@ public final class CheckRunner implements Closeable {
   }
 
   /**
-   * Ends all checks without a result, and the programs that run. Waits for these, at most {@link
-   * #CLOSE_TIMEOUT}. The thread that uses this must have ended.
+   * Cancels all checks without reporting results and stops their programs, waiting at most {@link #CLOSE_TIMEOUT} for the programs to exit. The thread that calls {@link #work} must have terminated.
    */
   @Override
   public void close() {

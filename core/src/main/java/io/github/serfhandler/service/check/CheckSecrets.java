@@ -13,62 +13,57 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * Keeps the secrets of checks out of the texts about them. Every user of the node can read those
- * texts, in a file and over the HTTP API, and so can other nodes.
- *
- * <p>Of a URL, people see scheme, host and path; of a program, its name. Its output, or the answer
- * of a server, may repeat the rest ({@code Cannot GET /health?token=x}). There {@code ***} replaces
- *
- * <ul>
- *   <li>the query of the URL, and each value in it;
- *   <li>the values of headers, and the body of a request;
- *   <li>each word of the arguments that may be a secret: what follows {@code =} or an option, and
- *       all that is not written in small letters. Numbers, addresses and paths stay, since they
- *       explain the reason ({@code connect to localhost port 5432 failed});
- *   <li>what follows a word such as {@code password} in an answer.
- * </ul>
- *
- * <p>The remaining values ({@code dsn=x}) are for privileged readers: root, the user of the daemon,
- * {@code api.allow} and holders of the API token. Output is available only from {@link CheckState}
- * and {@link ServiceState}, whose {@code output()} and {@code reason()} mask these values, so a
- * consumer never masks anything itself. {@code ArchitectureTest} lists the classes that may call
- * the {@code unmasked} accessors.
+ * Masks secrets in check descriptions and check output. Every local user can read these texts, in a file and through the HTTP API, and so can other nodes.
+ * <p>Readers see only the scheme, host and path of a URL, and only the name of a program. A program's output or a server's response may echo the rest ({@code Cannot GET /health?token=x}), so {@code ***} replaces the following there: <ul> <li>the query string of the URL, and each value in it; <li>header values and the request body; <li>each word of the arguments that may be a secret: words after {@code =} or an option, and words that are not all lower case. Numbers, addresses and paths are kept because they explain the failure ({@code connect to localhost port 5432 failed}); <li>the value after a word such as {@code password} in a response. </ul>
+ * <p>The remaining values ({@code dsn=x}) are for privileged readers: root, the user of the daemon, {@code api.allow} and holders of the API token. Output is available only from {@link CheckState} and {@link ServiceState}, whose {@code output()} and {@code reason()} mask these values, so a caller never masks anything itself. {@code ArchitectureTest} lists the classes that may call the {@code unmasked} accessors.
  */
 public final class CheckSecrets {
   static final String HIDDEN = "***";
 
-  /** A shorter value would be found everywhere, and protects nothing. */
+  /**
+   * Minimum length of a masked value. A shorter value would match everywhere, and masking it would protect nothing.
+   */
   private static final int MIN_LENGTH = 4;
 
   private static final Pattern USER = Pattern.compile("//([^/?#]*)@");
   private static final Pattern WORD = Pattern.compile("[^\\s\"';|&<>()`]+");
 
-  /** After these words of a command comes a value. */
+  /**
+   * Matches the words of a command line that are followed by a value.
+   */
   private static final Pattern OPTION =
       Pattern.compile("--?(?!c$)[A-Za-z][A-Za-z-]*|(?i:bearer|basic)|.*:");
 
-  /** Values that are no secrets: numbers, addresses and paths. */
+  /**
+   * Matches values that are not secrets: numbers, addresses and paths.
+   */
   private static final Pattern PLAIN =
       Pattern.compile("[0-9.:,%]+|[./~][\\w./+-]*|localhost(?::[0-9]+)?|-.*");
 
   private static final Pattern SMALL_LETTERS =
       Pattern.compile("[a-z]+(?:[._-][a-z]+)*(?::[0-9]+)?");
 
-  /** A text in quotes, a list or a word; also one that was cut. */
+  /**
+   * Matches a quoted string, a list or a single word, even if it was truncated.
+   */
   private static final String ANY_VALUE =
       "(?:\"(?:[^\"\\\\]++|\\\\.)*+\"?|'[^']*'?|\\[[^\\]]*]?|[^\\s,;&{}\\[\\]]+)";
 
   private static final Pattern VALUE =
       Pattern.compile("((?:\"[^\"]*\"|'[^']*')\\s*:\\s*|[A-Za-z_][\\w.-]*=)" + ANY_VALUE);
 
-  /** The same if the name says that it is a secret; in a sentence, only a word with a digit. */
+  /**
+   * Matches a name that suggests a secret, and its value. If only a space separates them, as in a sentence, the value must contain a digit.
+   */
   private static final Pattern SECRET =
       Pattern.compile(
           "(?i)((?:pass(?:word|wd|phrase)?|pwd|secret|token|credentials?|api_?-?key|private_?-?key)"
               + "(?:[\"']?\\s*[:=]\\s*| (?=[a-z]\\S*[0-9])))"
               + ANY_VALUE);
 
-  /** The password in an address, as in {@code postgres://app:hunter2@db}, and that of a header. */
+  /**
+   * Matches the password in a URL, as in {@code postgres://app:hunter2@db}, and the credentials in an authorization header.
+   */
   private static final Pattern CREDENTIALS =
       Pattern.compile(
           "(://[^\\s/:@]*:)[^\\s/]+(?=@)|(\\b(?:Bearer|Authorization: Basic) )[\\w.~+/=-]{8,}");
@@ -77,17 +72,23 @@ public final class CheckSecrets {
 
   private CheckSecrets() {}
 
-  /** Returns the target of an http or tcp check, valid or not, as people may see it. */
+  /**
+   * Strips user information, query and fragment from the target of an http or tcp check. The target need not be valid.
+   */
   static String withoutSecrets(String target) {
     return USER.matcher(target.replaceFirst("[?#].*", "")).replaceFirst("//");
   }
 
-  /** Returns whether a URL has a user, and maybe a password. */
+  /**
+   * Returns whether a URL contains user information, with or without a password.
+   */
   static boolean hasUser(String url) {
     return USER.matcher(url).find();
   }
 
-  /** Returns the whole output of a check without its secrets. */
+  /**
+   * Returns the output of a check with the check's secrets masked. The output is not truncated.
+   */
   static String hide(CheckSpec spec, String output) {
     String text = output;
     for (String secret : text.isEmpty() ? List.<String>of() : secrets(spec)) {
@@ -96,7 +97,9 @@ public final class CheckSecrets {
     return withoutPasswords(text);
   }
 
-  /** Returns a text without what looks like a password, which no reader may see. */
+  /**
+   * Masks anything that looks like a password. Even privileged readers must not see passwords.
+   */
   static String withoutPasswords(String text) {
     return CREDENTIALS
         .matcher(SECRET.matcher(text).replaceAll("$1" + HIDDEN))
@@ -104,21 +107,23 @@ public final class CheckSecrets {
   }
 
   /**
-   * Returns a text for other nodes and all users of this one: names and words stay, and the values
-   * of JSON and of {@code NAME=VALUE} do not.
+   * Masks a text for other nodes and unprivileged users. Names and plain words are kept; JSON values and the values in {@code NAME=VALUE} are masked.
    */
   public static String withoutValues(String text) {
     return VALUE.matcher(withoutPasswords(text)).replaceAll("$1" + HIDDEN);
   }
 
-  /** Returns what must not be shown, the longest first. */
+  /**
+   * Returns the strings to mask in the output of a check, longest first.
+   */
   private static List<String> secrets(CheckSpec spec) {
     Set<String> found = new TreeSet<>();
     if (spec.kind() == CheckKind.RUN) {
       addArguments(found, spec.target().subList(1, spec.target().size()));
     } else {
       spec.target().forEach(url -> addQuery(found, url));
-      spec.target().forEach(url -> addQuery(found, HttpCheck.escaped(url))); // As it is sent.
+      // The URL is sent in escaped form.
+      spec.target().forEach(url -> addQuery(found, HttpCheck.escaped(url)));
       CheckOptions.Request request = spec.options().request();
       request.header().values().forEach(values -> values.forEach(one -> addHeader(found, one)));
       addArguments(found, List.of(request.body()));
@@ -144,7 +149,9 @@ public final class CheckSecrets {
     }
   }
 
-  /** Adds the value of a header, which may be a kind and the secret: {@code Bearer x}. */
+  /**
+   * Adds a header value, which may consist of a scheme and a secret, as in {@code Bearer x}.
+   */
   private static void addHeader(Set<String> secrets, String value) {
     secrets.add(value);
     String[] words = value.split(" ", 2);
@@ -153,7 +160,7 @@ public final class CheckSecrets {
       try {
         addPair(secrets, new String(Base64.getDecoder().decode(words[1]), StandardCharsets.UTF_8));
       } catch (IllegalArgumentException e) {
-        secrets.add(words[1]); // It is no base64, but a secret all the same.
+        secrets.add(words[1]); // The value is not Base64, but is still a secret.
       }
     }
   }
@@ -166,7 +173,9 @@ public final class CheckSecrets {
     }
   }
 
-  /** Adds the secrets of arguments; each of them may be a whole script. */
+  /**
+   * Adds the secrets found in program arguments. An argument may be an entire script.
+   */
   private static void addArguments(Set<String> secrets, List<String> arguments) {
     String previous = "";
     for (String argument : arguments) {
@@ -194,7 +203,7 @@ public final class CheckSecrets {
     } else if (word.indexOf('=') >= 0) {
       addPair(secrets, word.substring(word.indexOf('=') + 1));
     } else if (word.matches("-[A-Za-z][^-].*")) {
-      secrets.add(word.substring(2)); // As -pPASSWORD of mysql.
+      secrets.add(word.substring(2)); // For example, mysql's -pPASSWORD.
     } else if (mayBeSecret) {
       addPair(secrets, word);
     }

@@ -9,19 +9,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A check of a service. Immutable.
- *
+ * The definition of a health check. Immutable.
  * @param id unique on this node
- * @param name for people; may be empty
- * @param target one text in the {@linkplain CheckKind#form form} of its kind; the program and its
- *     arguments of a run check; empty for ttl, the ID of the other service for alias
- * @param interval the time from one run to the next; for ttl the longest time between two reports.
- *     Less than 1 s counts as 1 s.
- * @param timeout the longest duration of a run; ignored for ttl
- * @param rise successes in a row that a failed check needs to pass, at least 1; ignored for ttl
- * @param fall failures in a row that a passing check needs to fail, at least 1; ignored for ttl
- * @param deregisterAfter how long the check may fail before its service is deregistered; zero for
- *     ever, and less than 1 min counts as 1 min. Services of the settings stay.
+ * @param name the display name; may be empty
+ * @param target for a network check, one string in the {@linkplain CheckKind#form form} of its kind; for run, the program and its arguments; for ttl, empty; for alias, the ID of the other service
+ * @param interval the time between runs; for ttl, the maximum time between reports. Values below 1 s are treated as 1 s.
+ * @param timeout the maximum duration of a run; ignored for ttl
+ * @param rise consecutive successes after which a failing check passes, at least 1; ignored for ttl
+ * @param fall consecutive failures after which a passing check fails, at least 1; ignored for ttl
+ * @param deregisterAfter how long the check may fail before its service is deregistered; zero for never. Other values below 1 min are treated as 1 min. Services defined in the settings are never deregistered.
  * @param first the status before the first result; normally {@link HealthStatus#PENDING}
  */
 public record CheckSpec(
@@ -49,10 +45,14 @@ public record CheckSpec(
   /** The default of {@code timeout}. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(2);
 
-  /** The longest text of a check, in characters. */
+  /**
+   * Maximum length of a text in a check definition, such as its target, in characters.
+   */
   public static final int MAX_TEXT = 2_048;
 
-  /** The longest headers and body of a request together, in characters. */
+  /**
+   * Maximum combined length of the headers and body of a request, in characters.
+   */
   static final int MAX_REQUEST = 8 * 1_024;
 
   private static final int MAX_ARGUMENTS = 64;
@@ -61,9 +61,8 @@ public record CheckSpec(
   private static final Duration MIN_DEREGISTER = Duration.ofMinutes(1);
 
   /**
-   * Checks the values.
-   *
-   * @throws IllegalArgumentException with one line that names the wrong value
+   * Validates the definition.
+   * @throws IllegalArgumentException with a one-line message that names the invalid value
    */
   public CheckSpec {
     target = List.copyOf(target);
@@ -120,13 +119,17 @@ public record CheckSpec(
         CheckOptions.NONE);
   }
 
-  /** Returns the same check with another ID. */
+  /**
+   * Returns a copy with another ID.
+   */
   public CheckSpec withId(String other) {
     return new CheckSpec(
         other, name, kind, target, interval, timeout, rise, fall, deregisterAfter, first, options);
   }
 
-  /** Returns the same check as one that was registered by itself. */
+  /**
+   * Returns a copy that is marked as registered separately from its service.
+   */
   public CheckSpec asSeparate() {
     return new CheckSpec(
         id,
@@ -142,22 +145,30 @@ public record CheckSpec(
         options.asSeparate());
   }
 
-  /** Returns what it asks its server; null if it asks none. */
+  /**
+   * Returns the probe of this check, or null if it is not a network check.
+   */
   public @Nullable Probe probe() {
     return kind.probe(target, options);
   }
 
-  /** Returns whether it finds out the state itself; all others are told. */
+  /**
+   * Returns whether the daemon runs this check actively. TTL and alias checks are passive: their status is reported to them.
+   */
   public boolean runs() {
     return kind != CheckKind.TTL && kind != CheckKind.ALIAS;
   }
 
-  /** Returns the time from one run to the next, or between two reports. */
+  /**
+   * Returns the effective interval between runs or reports, which is at least 1 s.
+   */
   public Duration period() {
     return interval.compareTo(MIN_INTERVAL) < 0 ? MIN_INTERVAL : interval;
   }
 
-  /** Returns how long it may fail before its service is deregistered; zero for ever. */
+  /**
+   * Returns how long the check may fail before its service is deregistered; zero for never.
+   */
   Duration removalAfter() {
     return deregisterAfter.isZero() || deregisterAfter.compareTo(MIN_DEREGISTER) >= 0
         ? deregisterAfter

@@ -5,13 +5,11 @@ import io.github.serfhandler.service.definition.LocalService;
 import java.time.Instant;
 
 /**
- * The state of a check. Immutable.
- *
- * @param serviceId the ID of its service
- * @param unmaskedOutput the last result in one line, at most 500 characters; empty before the
- *     first. Only for privileged readers, see {@link CheckSecrets}
- * @param since when it got this status
- * @param problem why the check itself cannot run; otherwise empty
+ * A snapshot of the state of a check. Immutable.
+ * @param serviceId the ID of the check's service
+ * @param unmaskedOutput the last output in one line of at most 500 characters; empty before the first result. Only for privileged readers, see {@link CheckSecrets}
+ * @param since when the check entered this status
+ * @param problem why the check cannot run; empty if it can
  */
 public record CheckState(
     CheckSpec check,
@@ -31,7 +29,9 @@ public record CheckState(
     return check + ": " + status.word();
   }
 
-  /** Returns it as Consul lists it, where a check without a result is critical. */
+  /**
+   * Converts this state to Consul's representation, in which a check without a result is critical.
+   */
   public Listing.Check listed(String notes, String shownOutput) {
     return new Listing.Check(
         check.id(),

@@ -53,7 +53,9 @@ record CheckTls(String server, String protocol, boolean verifies) {
     }
   }
 
-  /** Returns a failure with a remedy if the certificate was rejected, and otherwise the same. */
+  /**
+   * Adds a remedy to a failure caused by a rejected certificate. Other failures are returned unchanged.
+   */
   IOException explain(SSLException failure) {
     boolean isRejected = false;
     for (Throwable cause = failure; verifies && cause != null; cause = cause.getCause()) {

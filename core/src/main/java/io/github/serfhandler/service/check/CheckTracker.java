@@ -10,26 +10,25 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The status of a check, from the results of its runs. Not thread-safe.
- *
- * <p>The first result counts at once. After that a check fails after {@code fall} failures in a row
- * and passes again after {@code rise} successes. What a service reports itself always counts at
- * once. A check that cannot run keeps its status. If it has no result yet, it is critical, because
- * nothing shows that the service is healthy.
- *
- * <p>A service that is new, or was restarted by hand, begins anew: all results count at once until
- * it works, and the check runs again after 1, 2, 4, … seconds, however long its interval is. So one
- * that registers a second before it listens is in use after its first success.
+ * Derives the status of a check from the results of its runs. Not thread-safe.
+ * <p>The first result applies immediately. After that, a check fails after {@code fall} consecutive failures and passes again after {@code rise} consecutive successes. A status that the service reports itself always applies immediately. A check that cannot run keeps its status. If it has no result yet, it is critical, because nothing shows that the service is healthy.
+ * <p>A new or manually restarted service is in a startup phase: until the check first succeeds, every result applies immediately, and the check is retried after 1, 2, 4, … seconds, however long its interval is. A service that registers a second before it starts listening is therefore in rotation after its first success.
  */
 public final class CheckTracker {
   private static final Duration MIN_PAUSE = Duration.ofSeconds(1);
 
   private enum Phase {
-    /** The service is new or was restarted, and there is no result since. */
+    /**
+     * The service is new or was restarted, and the check has had no result since.
+     */
     UNKNOWN,
-    /** It has only failed since. */
+    /**
+     * The check has only failed since the service started.
+     */
     STARTING,
-    /** It has worked since. */
+    /**
+     * The check has succeeded at least once since the service started.
+     */
     SETTLED
   }
 
@@ -42,35 +41,46 @@ public final class CheckTracker {
   private String problem = "";
   private int others;
 
-  /** The time of {@link #dueIn}. */
+  /**
+   * When the next run or report is due, in {@link System#nanoTime} units; see {@link #dueIn}.
+   */
   public long due;
 
   public boolean isRunning;
 
   /**
-   * Whether its service worked already when it was added. Until its first result, the service stays
-   * in use: applications register a service and its checks one after the other.
+   * Whether the check was added to a service that was already healthy. The service stays in rotation until the first result, because applications register a service and its checks in separate requests.
    */
   public boolean isAdded;
 
-  /** Whether its service was there before without it, so that the tags say nothing about it. */
+  /**
+   * Whether the service existed before this check did, so that the Serf tags say nothing about this check.
+   */
   public boolean isNew;
 
-  /** Whether it fails only as its application, which has just registered, has not reported yet. */
+  /**
+   * Whether the check fails only because its newly registered application has not reported yet.
+   */
   public boolean isUnreported;
 
   /** When the last run began. */
   private long startedAt;
 
-  /** When the last run began that has passed; null before. */
+  /**
+   * Start time of the last successful run; null if there has been none.
+   */
   private @Nullable Long passedAt;
 
-  /** Who has reported last, and when; null before the first report. */
+  /**
+   * The user who reported last; null before the first report.
+   */
   private @Nullable Owner reporter;
 
   private long reportedAt;
 
-  /** The last problem in the log: one that comes and goes is logged once. */
+  /**
+   * The last problem that was logged, so that an intermittent problem is logged only once.
+   */
   public String loggedProblem = "";
 
   /** Whether {@link WarningNotice} has logged its notice. */
@@ -84,7 +94,9 @@ public final class CheckTracker {
   /** The time between the last two results, in nanoseconds. */
   private long resultGap;
 
-  /** Whether its status counts only until the end of its next run. */
+  /**
+   * Whether the current status expires at the end of the next run.
+   */
   private boolean isDoubted;
 
   private Phase phase;
@@ -106,17 +118,21 @@ public final class CheckTracker {
     this.pauses = new Backoff(MIN_PAUSE, spec.period());
   }
 
-  /** Takes the state that other nodes know from before the start of this process. */
+  /**
+   * Restores the state that this node advertised to other nodes before the daemon started.
+   */
   public void adopt(CheckResult announced, Instant time, long now) {
     record(announced, time, now);
-    passedAt = null; // It was no run.
+    passedAt = null; // A restored state does not count as a successful run.
     if (spec.runs() && status == HealthStatus.PASSING) {
-      output = ""; // Else no run would replace it.
+      output = ""; // Passing runs replace the output only if it is empty.
     }
     phase = Phase.SETTLED;
   }
 
-  /** Runs it at once, since its service may have been restarted. Others are told the state. */
+  /**
+   * Re-enters the startup phase and schedules an immediate run, because the service may have been restarted. Has no effect on a passive check.
+   */
   void restart(long now) {
     if (spec.runs()) {
       phase = Phase.UNKNOWN;
@@ -125,23 +141,24 @@ public final class CheckTracker {
     }
   }
 
-  /** Lets it begin anew with the end of its next run, even if that has no result. */
+  /**
+   * Restarts the check and discards its current status at the end of the next run, even if that run yields no result.
+   */
   public void doubt(long now) {
     isDoubted = spec.runs();
     restart(now);
   }
 
-  /** Returns whether the service has not worked since its start. One that is told does not know. */
+  /**
+   * Returns whether the check has not succeeded since the service started. Always false for a passive check.
+   */
   boolean isStarting() {
     return phase != Phase.SETTLED && (problem.isEmpty() || hasNeverRun());
   }
 
   /**
-   * Somebody reports for the service. Over TCP nobody knows whose application that is, also for a
-   * service of the settings. So while somebody reports who has said who he is, nobody else changes
-   * the status.
-   *
-   * @throws NotAllowedException if he may not
+   * Authorizes and records a status report. Over TCP, the daemon cannot tell which user's application is reporting, even for a service defined in the settings. So while an identified user keeps reporting, other unprivileged users cannot change the status.
+   * @throws NotAllowedException if the user may not change the status
    */
   public void takeReport(Owner by, HealthStatus next, long now) {
     if (reporter == null || by.mayChange(reporter) || now - reportedAt > spec.period().toNanos()) {
@@ -154,50 +171,66 @@ public final class CheckTracker {
     }
   }
 
-  /** A run begins. */
+  /**
+   * Records the start of a run.
+   */
   public void start(long now) {
     isRunning = true;
     startedAt = now;
   }
 
-  /** Returns whether a run has passed that began since this time. */
+  /**
+   * Returns whether a run that started at or after the given time has succeeded.
+   */
   public boolean hasPassedSince(long time) {
     return passedAt != null && passedAt - time >= 0;
   }
 
-  /** Runs it within this time, even if its interval is longer. */
+  /**
+   * Schedules the next run within the given number of nanoseconds, even if the interval is longer.
+   */
   public void hurry(long now, long within) {
     due = due - now > within ? now + within : due;
   }
 
-  /** Returns whether the service reports its state itself. */
+  /**
+   * Returns whether this is a TTL check, whose status the service reports itself.
+   */
   public boolean isReport() {
     return spec.kind() == CheckKind.TTL;
   }
 
-  /** Gives the service time that it could not use: for its report, and until it is removed. */
+  /**
+   * Extends the TTL and the deregistration deadline by a pause during which the service could not report.
+   */
   public void extend(long pause, long now) {
     changed += pause;
     if (isReport()) {
-      // It may have been due when the pause began; the report waits since then.
+      // The report may have been due when the pause began, and may have been waiting since then.
       due = Math.max(due + pause, now + Math.min(pause, spec.period().toNanos()));
     }
   }
 
-  /** Takes the end of a run, and plans the next one. */
+  /**
+   * Schedules the next run after a run has ended.
+   */
   public void plan(long now) {
     long next =
         phase != Phase.SETTLED ? now + pauses.next().toNanos() : due + spec.period().toNanos();
     due = next - now > 0 ? next : now;
   }
 
-  /** Returns the nanoseconds until it runs, or until the report of its service is overdue. */
+  /**
+   * Returns the nanoseconds until the next run is due or the TTL expires.
+   */
   public long dueIn(long now) {
     boolean isAlias = spec.kind() == CheckKind.ALIAS;
     return isRunning || isAlias ? WorkerThread.NEVER : Math.max(0, due - now);
   }
 
-  /** Returns the nanoseconds until it has failed for so long that its service is removed. */
+  /**
+   * Returns the nanoseconds until the check has failed long enough for its service to be deregistered.
+   */
   long removalIn(long now) {
     return status == HealthStatus.CRITICAL && !spec.removalAfter().isZero()
         ? Math.max(0, changed + spec.removalAfter().toNanos() - now)
@@ -230,7 +263,9 @@ public final class CheckTracker {
         spec, serviceId, status(), hasNeverRun() ? problem : output, since, problem);
   }
 
-  /** Takes a result. */
+  /**
+   * Applies the result of a run or a report.
+   */
   void record(CheckResult result, Instant time, long now) {
     resultGap = now - resultAt;
     resultAt = now;
@@ -262,7 +297,7 @@ public final class CheckTracker {
 
   private void set(HealthStatus next, String reason, Instant time, long now) {
     others = 0;
-    // What a program prints while all is well may differ each time.
+    // Keep the output while the check passes, because a program may print something different each time.
     boolean isStill = next == status && next == HealthStatus.PASSING;
     if (!isStill || output.isEmpty() || !spec.runs()) {
       output = reason;

@@ -5,9 +5,7 @@ import io.github.serfhandler.util.WorkerThread;
 import java.time.Duration;
 
 /**
- * Delays the return of a service that fails again and again: a failure counts at once, but after
- * one within ten minutes of the last return, the service must work for longer each time before it
- * counts as working. Not thread-safe. The caller passes the time, as of {@link System#nanoTime}.
+ * Delays the return of a flapping service. A failure applies immediately. If it occurs within ten minutes of the last recovery, the service must stay healthy for an increasing time before it counts as up again. Not thread-safe. The caller supplies the time from {@link System#nanoTime}.
  */
 final class FlapDamper {
   private static final long STABLE_NANOS = Duration.ofMinutes(10).toNanos();
@@ -20,14 +18,18 @@ final class FlapDamper {
   private long worksSince;
   private long delay;
 
-  /** Forgets all failures, as the service starts: it is expected to fail. */
+  /**
+   * Forgets all failures. Called when the service starts, because failures are expected then.
+   */
   void reset() {
     isDown = false;
     hasReturned = false;
     works = false;
   }
 
-  /** Takes whether the service fails now, and returns whether it counts as down. */
+  /**
+   * Records whether the service is currently failing, and returns whether it counts as down.
+   */
   boolean update(boolean fails, long now) {
     if (fails && !isDown) {
       isDown = true;
@@ -50,12 +52,16 @@ final class FlapDamper {
     return isDown;
   }
 
-  /** Returns whether it works, but still counts as down. */
+  /**
+   * Returns whether the service is healthy but still held down.
+   */
   boolean isWaiting() {
     return isDown && works;
   }
 
-  /** Returns the nanoseconds until it counts as working; {@link WorkerThread#NEVER} if it fails. */
+  /**
+   * Returns the nanoseconds until the hold-down ends; {@link WorkerThread#NEVER} unless the service is healthy and held down.
+   */
   long remaining(long now) {
     return isWaiting() ? Math.max(0, worksSince + delay - now) : WorkerThread.NEVER;
   }

@@ -11,16 +11,10 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The request of a grpc check, and what its answer means: a call of {@code
- * grpc.health.v1.Health/Check} over HTTP/2, without a library for either. Immutable.
- *
- * <p>A client may send all of its messages at once, and the answer is a {@code DATA} frame of seven
- * bytes: a header of five, and the status as a field of Protocol Buffers ({@code 08 01} is {@code
- * SERVING}). Without such a frame the call has failed. Why, is in headers whose compression is not
- * read here. See RFC 9113 for the frames, and RFC 7541 for the numbers of known headers.
- *
- * @param place host and port, not resolved
- * @param service the service that the server is asked for; empty for the server itself
+ * The probe of a grpc check. It calls {@code grpc.health.v1.Health/Check} over HTTP/2 without a gRPC or HTTP/2 library. Immutable.
+ * <p>A client may send all of its frames at once. The response is a {@code DATA} frame of seven bytes: a five-byte prefix and the status as a Protocol Buffers field ({@code 08 01} is {@code SERVING}). If there is no such frame, the call has failed. The reason is in compressed headers, which this class does not decode. See RFC 9113 for the frames and RFC 7541 for the static header table.
+ * @param place the unresolved host and port
+ * @param service the gRPC service to check; empty for the server as a whole
  */
 record GrpcCheck(InetSocketAddress place, String service, boolean tls) implements Probe {
   private static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -36,10 +30,14 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
   private static final int PADDED = 8;
   private static final int HEADER_BYTES = 9;
 
-  /** Before each message of gRPC: whether it is compressed, and its length. */
+  /**
+   * Length of the prefix of each gRPC message: the compression flag and the message length.
+   */
   private static final int PREFIX_BYTES = 5;
 
-  /** A field with the number 1 and a number as its value. */
+  /**
+   * The Protocol Buffers tag of field 1 with a varint value.
+   */
   private static final int STATUS_FIELD = 0x08;
 
   /**
@@ -87,7 +85,7 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
     text(headers, place.getHostString() + ":" + place.getPort());
     headers.writeBytes(new byte[] {0x0f, 0x10}); // content-type
     text(headers, "application/grpc");
-    headers.write(0); // A name that HTTP/2 does not know.
+    headers.write(0); // A literal header name, which is not in HPACK's static table.
     text(headers, "te");
     text(headers, "trailers");
     ByteArrayOutputStream message = new ByteArrayOutputStream();
@@ -127,7 +125,7 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
   }
 
   /**
-   * Writes the length of a text in 7 bits, or the rest of a longer one after them, and the text.
+   * Writes an HPACK string literal: the length as an integer with a 7-bit prefix, and then the bytes.
    */
   private static void text(ByteArrayOutputStream to, String text) {
     byte[] bytes = text.getBytes(UTF_8);
@@ -135,7 +133,9 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
     to.writeBytes(bytes);
   }
 
-  /** Writes a number below a limit as it is, and a larger one in groups of 7 bits. */
+  /**
+   * Writes a variable-length integer: one byte if it is below the limit, and otherwise the marker, if any, and the remainder in groups of 7 bits.
+   */
   private static void number(ByteArrayOutputStream to, int number, int limit, int marker) {
     if (number < limit) {
       to.write(number);
@@ -153,9 +153,8 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
   }
 
   /**
-   * Returns what an answer says about the service; null while the rest is missing.
-   *
-   * @param isOver whether no more bytes follow
+   * Returns the verdict for a response, or null if more bytes are needed.
+   * @param isOver whether the response has ended
    */
   static @Nullable Verdict result(byte[] answer, boolean isOver) {
     int start = 0;

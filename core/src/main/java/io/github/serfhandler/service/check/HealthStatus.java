@@ -2,18 +2,28 @@ package io.github.serfhandler.service.check;
 
 import java.util.Locale;
 
-/** Whether a check passes, or whether a service works; from the best to the worst. */
+/**
+ * The status of a check or a service. The constants are ordered from best to worst.
+ */
 public enum HealthStatus {
-  /** It works. */
+  /**
+   * Healthy.
+   */
   PASSING,
-  /** It works, but somebody should look at it. Counts as working. */
+  /**
+   * Degraded and in need of attention, but treated as healthy.
+   */
   WARNING,
   /** There is no result yet. */
   PENDING,
-  /** It does not work. */
+  /**
+   * Unhealthy.
+   */
   CRITICAL;
 
-  /** Returns the word that Consul and our own commands use: {@code passing}. */
+  /**
+   * Returns the name used by Consul and by serf-handler's commands, such as {@code passing}.
+   */
   public String word() {
     return name().toLowerCase(Locale.ROOT);
   }

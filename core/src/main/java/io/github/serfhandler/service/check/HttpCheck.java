@@ -20,12 +20,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An http check: it requests a URL; 2xx passes, 429 warns. It has no client of the JDK: those would
- * load some megabytes of classes, and their timeouts begin again with each byte. Immutable.
- *
- * @param uri what is requested
- * @param details its method, headers and body
- * @param redirects how many redirects led to it
+ * The probe of an http check. It requests a URL; status 2xx passes and 429 is a warning. It avoids the JDK's HTTP clients, which would load several megabytes of classes and whose timeouts restart with each byte. Immutable.
+ * @param uri the URL to request
+ * @param details the method, headers and body
+ * @param redirects the number of redirects followed so far
  */
 public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) implements Probe {
   private static final int MAX_REDIRECTS = 5;
@@ -36,11 +34,15 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
   private static final String LAST_CHUNK = "\r\n0\r\n\r\n";
   private static final Pattern CHUNK_SIZE = Pattern.compile("([0-9a-fA-F]{1,6})[^\r\n]*\r\n");
 
-  /** What describes the connection and the length of the body is not up to the user. */
+  /**
+   * Connection and framing headers, which the user cannot override.
+   */
   private static final List<String> OWN_HEADERS =
       List.of("Connection", "Content-Length", "Transfer-Encoding");
 
-  /** The answer to a request, of which some may still be missing. */
+  /**
+   * An HTTP response, which may still be incomplete.
+   */
   private record Answer(String head, String body, boolean hasHead) {
     static Answer of(String text) {
       int end = text.indexOf(END_OF_HEAD);
@@ -63,7 +65,9 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
       return "";
     }
 
-    /** Returns whether nothing is missing although the connection is still open. */
+    /**
+     * Returns whether the response is complete, without relying on the connection being closed.
+     */
     boolean isComplete(String method) {
       if (!hasHead) {
         return false;
@@ -80,7 +84,9 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
       return header("transfer-encoding").equalsIgnoreCase("chunked");
     }
 
-    /** Returns the body as its sender wrote it. */
+    /**
+     * Returns the body with the chunked transfer encoding removed.
+     */
     String content() {
       if (!isChunked()) {
         return body;
@@ -168,7 +174,9 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
             + " is not a URL; write for example http://127.0.0.1:8080/health");
   }
 
-  /** Escapes what other clients accept in a URL, as {@code ?q={a|b}}, but no space at its end. */
+  /**
+   * Percent-encodes characters that other clients accept in a URL, as in {@code ?q={a|b}}. A URL with leading or trailing whitespace is returned unchanged, so that it stays invalid.
+   */
   public static String escaped(String url) {
     StringBuilder escaped = new StringBuilder();
     for (byte one : url.getBytes(UTF_8)) {
@@ -223,7 +231,9 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     return request.toByteArray();
   }
 
-  /** Returns whether nothing is missing of an answer, although its connection is still open. */
+  /**
+   * Returns whether a response is complete, without relying on the connection being closed.
+   */
   boolean isComplete(String answer) {
     return Answer.of(answer).isComplete(details.method());
   }
@@ -234,10 +244,8 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
   }
 
   /**
-   * Returns the request to which an answer redirects. Another server gets no headers of the user,
-   * which may be secrets.
-   *
-   * @throws IllegalArgumentException if there is none; the message says why
+   * Returns the request to which a response redirects, if any. The user's headers may contain secrets, so they are not sent to another server.
+   * @throws IllegalArgumentException if the location is invalid or there are too many redirects; the message says which
    */
   Optional<HttpCheck> redirect(String text) {
     Answer answer = Answer.of(text);
@@ -264,7 +272,9 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     }
   }
 
-  /** Returns what an answer without a redirect says about the service. */
+  /**
+   * Maps a final response, after all redirects, to a health status.
+   */
   static HealthStatus status(String text) {
     int status = Answer.of(text).status();
     return status / 100 == 2
@@ -272,7 +282,9 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
         : status == TOO_MANY_REQUESTS ? HealthStatus.WARNING : HealthStatus.CRITICAL;
   }
 
-  /** Returns the status line of an answer, and the text of one that does not pass. */
+  /**
+   * Returns the status line of a response, followed by the body if the status is not 2xx.
+   */
   static String reason(String text) {
     Answer answer = Answer.of(text);
     String first = answer.head.lines().findFirst().orElse("");
@@ -281,7 +293,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     }
     String line = first.substring("HTTP/1.1 ".length());
     String content = new String(answer.content().getBytes(ISO_8859_1), UTF_8);
-    boolean isPage = content.stripLeading().startsWith("<"); // For browsers, not for logs.
+    boolean isPage = content.stripLeading().startsWith("<"); // HTML pages are not useful in logs.
     return answer.status() / 100 == 2 || content.isBlank() || isPage ? line : line + ": " + content;
   }
 }

@@ -10,83 +10,93 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one {@linkplain CheckKind kind of check} asks a server, and what the answer means.
- * Immutable. {@link CheckRunner} resolves the name, tries each address, keeps the time and hides
- * secrets. {@link TcpCheck} is the shortest one.
+ * The protocol of one {@linkplain CheckKind kind of network check}: it builds the request and interprets the response. Immutable. {@link CheckRunner} resolves the host name, tries each address, enforces the timeout and masks secrets. {@link TcpCheck} is the simplest implementation.
  */
 public interface Probe {
   /**
-   * What an answer says about the service. Immutable.
-   *
-   * @param text of any length; it may repeat secrets of the check
+   * The health of a service according to a response. Immutable.
+   * @param text an explanation of any length; may contain secrets of the check
    */
   record Verdict(HealthStatus status, String text) {}
 
-  /** A socket that never waits. Confined to the thread of its selector. */
+  /**
+   * A non-blocking socket. Confined to the thread of its selector.
+   */
   interface Link extends Closeable {
-    /** Sends from this address; fails unless this machine has it. */
+    /**
+     * Binds the socket to a source address. Fails if the address does not belong to this machine.
+     */
     void bind(InetSocketAddress own) throws IOException;
 
     /**
-     * Begins to ask.
-     *
-     * @param owner the attachment of its key in the selector
+     * Starts connecting and registers the socket with the selector.
+     * @param owner the attachment of the selection key
      */
     void connect(InetSocketAddress address, Selector selector, Object owner) throws IOException;
 
     /**
-     * Does what is possible now.
-     *
-     * @throws java.net.ConnectException if nothing listens there
+     * Performs all I/O that is possible without blocking.
+     * @throws java.net.ConnectException if nothing listens at the address
      */
     void proceed() throws IOException;
 
-    /** Returns whether a server is there, so that no other address of its name is tried. */
+    /**
+     * Returns whether a server was reached. If so, the other addresses of the host are not tried.
+     */
     boolean isConnected();
 
-    /** Returns whether the server sends no more. */
+    /**
+     * Returns whether the response has ended.
+     */
     boolean isOver();
 
-    /** Returns what has arrived so far. */
+    /**
+     * Returns the bytes received so far.
+     */
     byte[] answer();
   }
 
-  /** Returns host and port, not resolved. */
+  /**
+   * Returns the unresolved host and port to probe.
+   */
   InetSocketAddress place();
 
   /**
-   * Returns a socket that will ask; a {@link ProbeConnection} for all that use TCP.
-   *
-   * @throws IOException if this process can open none
+   * Opens an unconnected socket for this probe. TCP-based probes return a {@link ProbeConnection}.
+   * @throws IOException if this process cannot open a socket
    */
   Link open(CheckOptions options) throws IOException;
 
-  /** Returns what has arrived means; null while more is needed. */
+  /**
+   * Interprets the bytes received so far. Returns null if more are needed.
+   */
   @Nullable Verdict verdict(Link link);
 
-  /** Returns what it means if there is no verdict in time. */
+  /**
+   * Returns the verdict that applies if the probe times out.
+   */
   default Verdict silence(Duration timeout) {
     return new Verdict(HealthStatus.CRITICAL, "timed out after " + timeout.toMillis() + " ms");
   }
 
   /**
-   * Returns whom to ask instead, after an answer with a verdict.
-   *
-   * @throws IllegalArgumentException if the answer names no valid one; the message says why
+   * Returns the probe to run next if the response is a redirect. Called once the response has a verdict.
+   * @throws IllegalArgumentException if the redirect is invalid; the message says why
    */
   default Optional<? extends Probe> redirect(Link link) {
     return Optional.empty();
   }
 
-  /** Returns what finds out whether the same server listens at another address, too. */
+  /**
+   * Returns a probe that tests whether the same server also listens at another address.
+   */
   default Probe listening(InetSocketAddress other) {
     return new TcpCheck(other);
   }
 
   /**
-   * Adds the members of a registration that only this kind has.
-   *
-   * @param hasSecrets whether the reader may see what {@link CheckSecrets} hides
+   * Adds the JSON fields of a registration that are specific to this kind of check.
+   * @param hasSecrets whether the reader may see the values that {@link CheckSecrets} masks
    */
   default void describe(CheckSpec check, JsonObject.Builder json, boolean hasSecrets) {
     json.put(check.kind().name(), check.target().get(0));

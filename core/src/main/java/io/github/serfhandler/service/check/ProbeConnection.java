@@ -16,14 +16,17 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that sends a request and reads the first kilobytes of the answer, without ever
- * waiting: {@link #proceed} does what is possible now. Confined to the thread of its selector.
+ * A non-blocking TCP or TLS connection that sends a request and reads the first few kilobytes of the response. Each call to {@link #proceed} performs the I/O that is currently possible. Confined to the thread of its selector.
  */
 final class ProbeConnection implements Probe.Link {
-  /** The longest answer that is kept. */
+  /**
+   * Maximum number of response bytes that are kept.
+   */
   static final int MAX_BYTES = 8 * 1024;
 
-  /** Enough for the first messages of most servers: many connections may wait for theirs. */
+  /**
+   * Initial size of the TLS receive buffer. It fits the first messages of most servers, and is small because many connections may be waiting.
+   */
   private static final int MIN_BYTES = 2 * 1024;
 
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
@@ -33,11 +36,13 @@ final class ProbeConnection implements Probe.Link {
   private final @Nullable CheckTls tlsSettings;
   private final ByteArrayOutputStream answer = new ByteArrayOutputStream(0);
 
-  /** What is encrypted and not sent yet. */
+  /**
+   * Encrypted bytes that have not been sent yet.
+   */
   private ByteBuffer outgoing = NOTHING;
 
   /**
-   * What has arrived and is not decrypted yet, ready to be written; empty before the first byte.
+   * Received bytes that have not been decrypted yet, in write mode. The buffer is allocated on first use.
    */
   private ByteBuffer incoming = NOTHING;
 
@@ -48,8 +53,7 @@ final class ProbeConnection implements Probe.Link {
 
   /**
    * Opens a socket.
-   *
-   * @param request empty for a connection that the server does not notice
+   * @param request the bytes to send; if empty, the connection is hidden from the server application
    * @param tlsSettings null for a connection without TLS
    */
   ProbeConnection(byte[] request, @Nullable CheckTls tlsSettings) throws IOException {
@@ -83,7 +87,7 @@ final class ProbeConnection implements Probe.Link {
       if (!isConnected(channel)) {
         return;
       }
-      // On the loopback interface, a connection to an unused port can meet itself.
+      // On the loopback interface, a connection to an unused port can connect to itself.
       if (channel.getLocalAddress().equals(channel.getRemoteAddress())) {
         throw new ConnectException("Connection refused");
       }
@@ -97,7 +101,7 @@ final class ProbeConnection implements Probe.Link {
     }
     try {
       while (!isOver && answer.size() < MAX_BYTES && send(outgoing) && proceed(tls)) {
-        // Until it has to wait for the server.
+        // Continue until TLS has to wait for the server.
       }
     } catch (SSLException e) {
       throw Objects.requireNonNull(tlsSettings).explain(e);
@@ -127,7 +131,9 @@ final class ProbeConnection implements Probe.Link {
     return answer.toByteArray();
   }
 
-  /** Returns whether all was sent. */
+  /**
+   * Sends as much as possible without blocking, and returns whether everything was sent.
+   */
   private boolean send(ByteBuffer bytes) throws IOException {
     if (bytes.hasRemaining()) {
       int unused = channel.write(bytes);
@@ -153,7 +159,7 @@ final class ProbeConnection implements Probe.Link {
   private boolean proceed(SSLEngine engine) throws IOException {
     return switch (engine.getHandshakeStatus()) {
       case NEED_TASK -> {
-        engine.getDelegatedTask().run(); // Some milliseconds.
+        engine.getDelegatedTask().run(); // This takes a few milliseconds.
         yield true;
       }
       case NEED_WRAP -> encrypt(engine, NOTHING);
@@ -194,8 +200,7 @@ final class ProbeConnection implements Probe.Link {
   public void close() throws IOException {
     channel.close();
     if (key != null && request.capacity() == 0) {
-      // Otherwise the selector ends it at its next look. The kernel acknowledges a connection
-      // without a request after some time, and then the server notices it.
+      // The socket is not really closed until the next selection, so force one. Otherwise the kernel sends its delayed ACK, and the server application sees the connection.
       int unused = key.selector().selectNow();
     }
   }

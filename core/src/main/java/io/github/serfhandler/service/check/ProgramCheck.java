@@ -6,16 +6,22 @@ import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
 import java.util.List;
 
-/** A run check: status 0 of its program passes, 1 warns. Stateless. */
+/**
+ * Runs the program of a run check. Exit status 0 passes, 1 is a warning, and any other status is critical. Stateless.
+ */
 final class ProgramCheck {
   private static final int WARNING_STATUS = 1;
 
-  /** Enough of the output of a program, in characters. */
+  /**
+   * Maximum length of the program output in a result, in characters.
+   */
   private static final int MAX_OUTPUT = 400;
 
   private ProgramCheck() {}
 
-  /** Runs the program, and waits for its end. */
+  /**
+   * Runs the program and waits for it to exit.
+   */
   static CheckResult run(CheckSpec spec, ProgramRunner programs) throws InterruptedException {
     ProgramResult result =
         programs.run(Program.of(spec.target(), spec.timeout()), ProgramRunner.NOTHING);

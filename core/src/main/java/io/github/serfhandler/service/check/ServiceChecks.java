@@ -10,34 +10,38 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a service works, from its checks. Not thread-safe.
- *
- * <p>After a drain it stays out of use until each of its checks has succeeded: the last results are
- * older. That it fails until then is no flapping.
+ * Derives the health of a service from its checks. Not thread-safe.
+ * <p>After a drain, the service stays out of rotation until each of its checks has succeeded again, because the previous results predate the drain. Failures during that time do not count as flapping.
  */
 public final class ServiceChecks {
-  /** How long an application may need to start after a drain. */
+  /**
+   * Startup grace period after a drain, in nanoseconds. Until it ends, a failing service is reported as pending.
+   */
   private static final long START_LIMIT = Duration.ofMinutes(1).toNanos();
 
-  /** When it was registered. */
+  /**
+   * When the service was registered.
+   */
   public final Instant added;
 
   private final Map<String, CheckTracker> checks = new LinkedHashMap<>();
   private final FlapDamper damper;
   private final boolean isDamped;
 
-  /** When its last drain ended; null if it has worked since. */
+  /**
+   * When the last drain ended; null if the service has been healthy since.
+   */
   private @Nullable Long drainEnd;
 
-  /** Whether it was drained or restarted, and has not worked since. */
+  /**
+   * Whether the service was drained or restarted and has not been healthy since.
+   */
   private boolean isRestarting;
 
   /**
-   * Creates it without checks.
-   *
-   * @param old the state of the service that it replaces; null if there is none
-   * @param isDamped whether it returns late if it fails again and again. Applications that register
-   *     expect to be back at once, as with Consul
+   * Creates the state of a service that has no checks yet.
+   * @param old the state of the service that this one replaces; null if there is none
+   * @param isDamped whether flap damping applies. Applications that register themselves expect to return to rotation immediately, as with Consul
    */
   public ServiceChecks(Instant added, @Nullable ServiceChecks old, boolean isDamped) {
     this.isDamped = isDamped;
@@ -73,7 +77,9 @@ public final class ServiceChecks {
     return worst;
   }
 
-  /** Returns the worst status; pending for a while after a drain, until the service works. */
+  /**
+   * Returns the worst status of the checks, or pending while the service is starting after a drain.
+   */
   public HealthStatus status(long now) {
     boolean isLate = drainEnd != null && now - drainEnd > START_LIMIT;
     HealthStatus worst = worst();
@@ -82,32 +88,42 @@ public final class ServiceChecks {
         : worst;
   }
 
-  /** Lets the service, which was drained, wait for the next success of its checks. */
+  /**
+   * Ends a drain. The service stays out of rotation until its checks succeed again.
+   */
   public void await(long now) {
     restart(now);
     drainEnd = now;
     settle();
   }
 
-  /** Runs all checks at once, as after a restart of the service. */
+  /**
+   * Runs all checks immediately, as after a restart of the service.
+   */
   public void restart(long now) {
     expectRestart();
     checks.values().forEach(check -> check.restart(now));
   }
 
-  /** Runs the checks that fail at once, since the service may have been restarted. */
+  /**
+   * Reruns the failing checks immediately, because the service may have been restarted.
+   */
   public void retry(long now) {
     checks.values().stream()
         .filter(check -> check.status() == HealthStatus.CRITICAL)
         .forEach(check -> check.restart(now));
   }
 
-  /** Returns whether its application has registered a ttl check, and not reported for it yet. */
+  /**
+   * Returns whether the application has registered a ttl check but has not reported its status yet.
+   */
   public boolean isUnreported() {
     return checks.values().stream().anyMatch(check -> check.isUnreported);
   }
 
-  /** Returns whether the service was drained and has not worked since. */
+  /**
+   * Returns whether the service was drained and has not been healthy since.
+   */
   public boolean isAwaited() {
     return drainEnd != null && checks.values().stream().anyMatch(CheckTracker::isStarting);
   }
@@ -120,13 +136,17 @@ public final class ServiceChecks {
     return isRestarting;
   }
 
-  /** That the service fails until it works again is no flapping. */
+  /**
+   * Suspends flap damping until the service is healthy again.
+   */
   public void expectRestart() {
     isRestarting = true;
     damper.reset();
   }
 
-  /** Takes a result, and returns whether other nodes or people may have to know. */
+  /**
+   * Applies a check result, and returns whether the state may have changed in a way that must be announced or logged.
+   */
   public boolean record(CheckTracker check, CheckResult result, Instant time, long now) {
     CheckState old = check.state();
     boolean wasAwaited = isAwaited();
@@ -136,10 +156,8 @@ public final class ServiceChecks {
   }
 
   /**
-   * Takes what is announced now, and returns whether the service works but has failed too often to
-   * be back already.
-   *
-   * @param isOut whether it is out of use anyway, as for a restart
+   * Updates flap damping with the current state, and returns whether the service is healthy but held down because it has failed too often.
+   * @param isOut whether the service is out of rotation for another reason, such as a restart
    */
   public boolean holdsBack(boolean isOut, boolean fails, long now) {
     if (isOut) {
@@ -157,12 +175,16 @@ public final class ServiceChecks {
     return damper.remaining(now);
   }
 
-  /** Returns whether the service works, but is still announced as down. */
+  /**
+   * Returns whether the service is healthy but still held down by flap damping.
+   */
   public boolean isDelayed() {
     return damper.isWaiting();
   }
 
-  /** Returns the nanoseconds until one of the checks has failed for too long. */
+  /**
+   * Returns the nanoseconds until a check has failed long enough for the service to be deregistered.
+   */
   public long removalIn(long now) {
     return checks.values().stream()
         .mapToLong(check -> check.removalIn(now))

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
-/** A tcp check: it passes if a port takes a connection. Immutable. */
+/**
+ * The probe of a tcp check, which passes if the port accepts a connection. Immutable.
+ */
 record TcpCheck(InetSocketAddress place) implements Probe {
   static TcpCheck of(String target, CheckOptions options) {
     return new TcpCheck(HostPort.parse(target));

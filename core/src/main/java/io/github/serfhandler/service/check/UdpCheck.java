@@ -12,8 +12,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A udp check, as Consul has it: it sends one datagram, and fails if the machine says that nothing
- * listens at the port. Any answer passes, and so does silence. Immutable.
+ * The probe of a udp check. As in Consul, it sends one datagram and fails if the port is reported as unreachable. Any response passes, and so does a timeout. Immutable.
  */
 record UdpCheck(InetSocketAddress place) implements Probe {
   static UdpCheck of(String target, CheckOptions options) {
@@ -40,7 +39,9 @@ record UdpCheck(InetSocketAddress place) implements Probe {
     return new UdpCheck(other);
   }
 
-  /** Sends a line break: Consul's datagram is empty, which a connected channel does not send. */
+  /**
+   * The socket of a udp check. It sends a newline, because a connected channel cannot send an empty datagram as Consul does.
+   */
   private static final class Datagram implements Link {
     private static final String REFUSED = "port unreachable";
 
@@ -59,9 +60,11 @@ record UdpCheck(InetSocketAddress place) implements Probe {
     @Override
     public void connect(InetSocketAddress address, Selector selector, Object owner)
         throws IOException {
-      channel.connect(address).configureBlocking(false); // Only then Linux tells of a refusal.
+      // Linux reports an unreachable port only on a connected socket.
+      channel.connect(address).configureBlocking(false);
       if (channel.getLocalAddress().equals(channel.getRemoteAddress())) {
-        throw new ConnectException(REFUSED); // It has got the unused port, and would answer itself.
+        // The socket was assigned the unused target port and would receive its own datagram.
+        throw new ConnectException(REFUSED);
       }
       SelectionKey unusedKey = channel.register(selector, SelectionKey.OP_READ, owner);
       int unused = channel.write(ByteBuffer.wrap(new byte[] {'\n'}));
@@ -88,7 +91,7 @@ record UdpCheck(InetSocketAddress place) implements Probe {
 
     @Override
     public byte[] answer() {
-      return new byte[0]; // What it says means nothing.
+      return new byte[0]; // The content of the response is irrelevant.
     }
 
     @Override

@@ -12,14 +12,13 @@ public final class WarningNotice {
 
   /**
    * Logs the notice if this is the first warning of the check.
-   *
-   * @param result after the option {@code warning} of the check was applied
+   * @param result the result after the check's option {@code warning} has been applied
    */
   public static void logOnce(
       LocalService service, CheckTracker check, CheckResult result, System.Logger log) {
     if (result.status() == HealthStatus.WARNING
         && result.problem().isEmpty()
-        && check.spec.kind() != CheckKind.ALIAS // The check that it follows has the notice.
+        && check.spec.kind() != CheckKind.ALIAS // The notice is logged for the aliased check.
         && !check.hasLoggedWarning) {
       check.hasLoggedWarning = true;
       log.log(
@@ -29,7 +28,9 @@ public final class WarningNotice {
     }
   }
 
-  /** Only the settings file has the option {@code warning}. */
+  /**
+   * Returns advice on turning a warning into a failure. The option {@code warning} exists only in the settings file.
+   */
   private static String remedy(LocalService service, CheckKind kind) {
     if (service.hasDerivedId()) {
       return "add \"warning: fails\" to the check";

@@ -7,15 +7,21 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Durations in the notation of Go, as {@code 1m30s}, {@code 1.5h} or {@code 500ms}. Stateless. */
+/**
+ * Parses and formats durations in Go's notation, such as {@code 1m30s}, {@code 1.5h} or {@code 500ms}. Stateless.
+ */
 public final class GoDuration {
-  /** Any longer time; its nanoseconds fit into 64 bits, also in sums. */
+  /**
+   * The maximum duration, 100 years, which stands for any longer one. Its nanoseconds fit into 64 bits, even in sums.
+   */
   public static final Duration FOR_EVER = Duration.ofDays(36_500);
 
   private static final Pattern PART =
       Pattern.compile("([0-9]{1,20}(?:\\.[0-9]{0,20})?|\\.[0-9]{1,20})(ns|us|µs|μs|ms|s|m|h)");
 
-  /** The longest text, in characters. */
+  /**
+   * Maximum length of the input, in characters.
+   */
   private static final int MAX_LENGTH = 100;
 
   private static final Map<String, BigDecimal> NANOS =
@@ -32,9 +38,8 @@ public final class GoDuration {
   private GoDuration() {}
 
   /**
-   * Reads a duration; an empty text is zero, and more than 100 years are 100 years.
-   *
-   * @throws IllegalArgumentException if it is invalid
+   * Parses a duration. An empty string means zero, and the result is capped at 100 years.
+   * @throws IllegalArgumentException if the text is invalid
    */
   public static Duration parse(String text) {
     if (text.isEmpty() || text.equals("0")) {
@@ -54,7 +59,9 @@ public final class GoDuration {
     return Duration.ofNanos(nanos.min(BigDecimal.valueOf(FOR_EVER.toNanos())).longValue());
   }
 
-  /** Returns the text that Go prints: {@code 1m0s}, {@code 1.5s}, {@code 500ms}. */
+  /**
+   * Formats a duration as Go does: {@code 1m0s}, {@code 1.5s}, {@code 500ms}.
+   */
   public static String text(Duration duration) {
     long nanos = duration.toNanos();
     if (nanos == 0) {

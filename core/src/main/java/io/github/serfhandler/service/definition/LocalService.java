@@ -20,18 +20,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service that this node runs. Immutable.
- *
+ * The definition of a service that runs on this node. Immutable.
  * @param id unique on this node
- * @param product its product; empty for the first product of the node
- * @param name its name, a legal one
- * @param port its port; 0 if it has none
- * @param addr its own address; null for the node's
- * @param tags labels for clients, as {@code traefik.enable=true}
- * @param meta values by name for clients
- * @param checks a service without checks always works
- * @param configured whether it comes from the settings, not from the API
- * @param details what else its application has registered
+ * @param product the product; empty for the node's first product
+ * @param name the service name, which must be legal
+ * @param port the port; 0 if the service has none
+ * @param addr the service's own address; null for the node's address
+ * @param tags labels for clients, such as {@code traefik.enable=true}
+ * @param meta key/value metadata for clients
+ * @param checks the health checks; a service without checks is always healthy
+ * @param configured whether the service comes from the settings rather than the API
+ * @param details the remaining fields of the registration
  */
 public record LocalService(
     String id,
@@ -45,26 +44,33 @@ public record LocalService(
     boolean configured,
     ServiceDetails details) {
 
-  /** The ID of the entry with the checks of the node that clients of the API have registered. */
+  /**
+   * ID of the pseudo-service that holds the node checks registered by trusted API clients.
+   */
   public static final String NODE = "_node";
 
-  /** The same for those of the settings. */
+  /**
+   * ID of the pseudo-service that holds the node checks defined in the settings.
+   */
   public static final String CONFIGURED_NODE = "_node:settings";
 
-  /** Before the user who has registered them; nobody for those of any local user. */
+  /**
+   * ID prefix of the pseudo-services that hold the node checks of other users. The user name follows; it is empty for anonymous local users.
+   */
   private static final String NODE_OF = "_node@";
 
   public static final int MAX_ID = 255;
   private static final int MAX_CHECKS = 16;
   private static final int MAX_ENTRIES = 64;
 
-  /** The longest tag, or name or value of the metadata, in characters. */
+  /**
+   * Maximum length of a tag, a metadata key or a metadata value, in characters.
+   */
   public static final int MAX_ENTRY = 4096;
 
   /**
-   * Checks the values.
-   *
-   * @throws IllegalArgumentException with one line that names the wrong value
+   * Validates the definition.
+   * @throws IllegalArgumentException with a one-line message that names the invalid value
    */
   public LocalService {
     tags = List.copyOf(tags);
@@ -122,9 +128,7 @@ public record LocalService(
   }
 
   /**
-   * Returns the checks of the node itself, in the place of a service that nobody announces. While
-   * one of them fails, all services of the node are out of use that their owner may change. So each
-   * owner has an entry of his own.
+   * Returns the pseudo-service that holds one owner's node checks. It is never announced. While one of the checks fails, all services on the node that the owner may change are out of rotation, which is why each owner has a separate pseudo-service.
    */
   public static LocalService node(List<CheckSpec> checks, Owner owner) {
     boolean configured = owner.equals(Owner.OPERATOR);
@@ -140,17 +144,23 @@ public record LocalService(
         configured);
   }
 
-  /** Returns whether this stands for the node itself. */
+  /**
+   * Returns whether this is a pseudo-service that holds node checks.
+   */
   public boolean isNode() {
     return isNode(id);
   }
 
-  /** Returns whether only {@link #node} can have this ID. */
+  /**
+   * Returns whether an ID is reserved for the pseudo-services created by {@link #node}.
+   */
   public static boolean isNode(String id) {
     return id.equals(NODE) || id.equals(CONFIGURED_NODE) || id.startsWith(NODE_OF);
   }
 
-  /** Returns a service of the settings. Its ID and those of its checks follow from its place. */
+  /**
+   * Creates a service defined in the settings. Its ID and the IDs of its checks are derived from its product, name, address and port.
+   */
   public static LocalService configured(
       String product,
       String name,
@@ -192,7 +202,9 @@ public record LocalService(
     }
   }
 
-  /** Returns whether its check passes on the active instance only, and fails on each standby. */
+  /**
+   * Returns whether this is an active/standby service, whose check passes on the active instance and fails on every standby.
+   */
   public boolean isActiveStandby() {
     return ServiceMetadata.isActiveStandby(meta);
   }
@@ -221,31 +233,41 @@ public record LocalService(
         .collect(Collectors.toSet());
   }
 
-  /** Returns whether its application reports the state of a check. */
+  /**
+   * Returns whether the service has a TTL check with this ID.
+   */
   public boolean takesReports(String checkId) {
     return checks.stream()
         .anyMatch(check -> check.kind() == CheckKind.TTL && check.id().equals(checkId));
   }
 
-  /** Returns the same service as one of the settings. */
+  /**
+   * Returns a copy that is marked as defined in the settings.
+   */
   public LocalService asConfigured() {
     return new LocalService(
         id, product, name, port, addr, tags, meta, checks, /* configured= */ true, details);
   }
 
-  /** Returns the same service in this product. */
+  /**
+   * Returns a copy that belongs to another product.
+   */
   public LocalService in(String otherProduct) {
     return new LocalService(
         id, otherProduct, name, port, addr, tags, meta, checks, configured, details);
   }
 
-  /** Returns the same service with these checks. */
+  /**
+   * Returns a copy with other checks.
+   */
   public LocalService with(List<CheckSpec> otherChecks) {
     return new LocalService(
         id, product, name, port, addr, tags, meta, otherChecks, configured, details);
   }
 
-  /** Returns the same service at another address; null for the node's. */
+  /**
+   * Returns a copy with another address, where null means the node's address.
+   */
   public LocalService at(@Nullable InetAddress address) {
     return new LocalService(
         id,
@@ -260,7 +282,9 @@ public record LocalService(
         details.withUnresolved(false));
   }
 
-  /** Returns the same service while its host name has no address. */
+  /**
+   * Returns a copy that is marked as having an unresolved host name.
+   */
   public LocalService unresolved() {
     return new LocalService(
         id,
@@ -275,22 +299,30 @@ public record LocalService(
         details.withUnresolved(true));
   }
 
-  /** Returns its name as its application has sent it; any visible characters. */
+  /**
+   * Returns the name exactly as the application registered it, which may contain any printable characters.
+   */
   public String registeredName() {
     return details.name().isEmpty() ? name : details.name();
   }
 
-  /** Returns its address as its application has sent it, maybe a host name; empty for none. */
+  /**
+   * Returns the address exactly as the application registered it. It may be a host name, or empty if none was given.
+   */
   public String registeredAddress() {
     return details.address().isEmpty() && addr != null ? Addresses.text(addr) : details.address();
   }
 
-  /** Returns whether the settings describe it, so that nobody has chosen its ID. */
+  /**
+   * Returns whether the service is defined in the settings and has a generated ID.
+   */
   public boolean hasDerivedId() {
     return configured && !id.equals(name) && id.equals(toString());
   }
 
-  /** Returns what other nodes know about it, beyond its place and state. */
+  /**
+   * Returns the metadata that is replicated to other nodes in addition to the endpoint and state.
+   */
   public InstanceMetadata metadata() {
     return new InstanceMetadata(
         new ServiceMetadata(tags, meta),
@@ -300,9 +332,7 @@ public record LocalService(
   }
 
   /**
-   * Returns the same with only those tagged addresses that lead to the service itself, for one that
-   * any local user can have registered.
-   *
+   * Returns a copy without the tagged addresses that point anywhere other than the service or its node. This is applied to services that any local user could have registered.
    * @param node the address of the node; null if it is unknown
    */
   public LocalService withOwnAddresses(@Nullable InetAddress node) {
@@ -318,7 +348,9 @@ public record LocalService(
         id, product, name, port, addr, tags, meta, checks, configured, details.with(own));
   }
 
-  /** Returns the service as the catalog sees it. */
+  /**
+   * Converts this service to its catalog representation.
+   */
   public ServiceRegistration inCatalog() {
     return new ServiceRegistration(
         product,
@@ -329,7 +361,9 @@ public record LocalService(
         addr);
   }
 
-  /** Returns the service as in the tag {@code svc}; without a product only its name and port. */
+  /**
+   * Returns the service in the format of the tag {@code svc}. The product is omitted if it is empty.
+   */
   @Override
   public String toString() {
     if (isNode()) {

@@ -1,6 +1,8 @@
 package io.github.serfhandler.service.definition;
 
-/** Somebody may not change what he wants to; the message has the reason and the remedy. */
+/**
+ * Thrown when a user is not permitted to make a change. The message gives the reason and the remedy.
+ */
 public final class NotAllowedException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 

@@ -1,39 +1,44 @@
 package io.github.serfhandler.service.definition;
 
 /**
- * Who has put something on this node, or wants to change it: a service, a check, a report or a
- * drain. Immutable.
- *
- * <p>Whatever changes the services asks one question, {@link #mayChange}. It also decides what
- * counts for whom: a failed check of the node, a drain, or a second instance at the same place take
- * nothing out of use that their owner may not change.
- *
- * @param isTrusted whether it may change everything: root, the user of this process, who sends the
- *     token of the API, and who is in {@code api.allow}
- * @param user who asks over the Unix socket; empty over TCP, where nobody knows whose application
- *     it is
+ * The identity that created a service, check, status report or drain on this node, or that requests a change to one. Immutable.
+ * <p>Every change to the services is authorized by {@link #mayChange}. That method also limits the effect of a failed node check, a drain, or a second instance at the same endpoint: they take only those services out of rotation that their owner may change.
+ * @param isTrusted whether this identity may change everything, which is true for root, the user of this process, holders of the API token and users in {@code api.allow}
+ * @param user the client's user on the Unix socket; empty over TCP, where the user is unknown
  */
 public record Owner(boolean isTrusted, String user) {
-  /** Who sends the token; nobody knows whose application that is either. */
+  /**
+   * A client that sends the API token and whose user is unknown.
+   */
   public static final Owner TRUSTED = new Owner(true, "");
 
-  /** Any local user. */
+  /**
+   * An anonymous local user.
+   */
   public static final Owner ANYBODY = new Owner(false, "");
 
-  /** The settings, and commands that an operator runs; no user has this name. */
+  /**
+   * The owner of the settings and of operators' commands. No real user has this name.
+   */
   public static final Owner OPERATOR = new Owner(true, "*");
 
-  /** Returns whether this one may change what the other one has made. */
+  /**
+   * Returns whether this owner may change something that the other owner created.
+   */
   public boolean mayChange(Owner other) {
     return isTrusted || other.equals(ANYBODY) || (!user.isEmpty() && other.user.equals(user));
   }
 
-  /** Returns the text for a file. */
+  /**
+   * Returns the form in which the owner is stored in files.
+   */
   public String text() {
     return (isTrusted ? "+" : "") + user;
   }
 
-  /** Reads what {@link #text} returned. */
+  /**
+   * Parses the result of {@link #text}.
+   */
   public static Owner parse(String text) {
     boolean isTrusted = text.startsWith("+");
     return new Owner(isTrusted, isTrusted ? text.substring(1) : text);

@@ -28,18 +28,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JSON object with which a client of Consul registers a service or a check. Immutable.
- *
- * <p>As in Consul, upper case and underscores in the names of members do not matter, and {@code
- * null} means a missing member. All methods throw an {@link IllegalArgumentException} for a wrong
- * value.
+ * The JSON object with which a Consul client registers a service or a check. Immutable.
+ * <p>As in Consul, field names ignore case and underscores, and {@code null} is treated as a missing field. All methods throw an {@link IllegalArgumentException} for an invalid value.
  */
 public final class RegistrationBody {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
   private static final List<String> PROGRAMS = List.of("Args", "Script", "ScriptArgs");
   private static final int MAX_ADDRESSES = 16;
 
-  /** Without these, a service or check would be another one than its application wants. */
+  /**
+   * Unsupported fields that are rejected, because ignoring them would change the meaning of the service or check.
+   */
   private static final List<String> UNSUPPORTED =
       List.of(
           "Connect",
@@ -61,9 +60,8 @@ public final class RegistrationBody {
   }
 
   /**
-   * Reads an object.
-   *
-   * @param hasPrograms whether checks may run programs: only where root has written them
+   * Wraps a JSON object and rejects unsupported fields.
+   * @param hasPrograms whether checks may run programs; true only for definitions written by root
    */
   RegistrationBody(JsonObject object, boolean hasPrograms) {
     this.hasPrograms = hasPrograms;
@@ -121,7 +119,9 @@ public final class RegistrationBody {
     return name.replace("_", "").toLowerCase(Locale.ROOT);
   }
 
-  /** Returns whether a member has another value than the empty one of its type. */
+  /**
+   * Returns whether a field is present and has a value other than the zero value of its type.
+   */
   public boolean isSet(String name) {
     JsonValue value = members.get(normalized(name));
     return value != null && !isEmpty(value);
@@ -133,7 +133,9 @@ public final class RegistrationBody {
         : List.of("\"\"", "0", "false", "null", "[]").contains(value.compact());
   }
 
-  /** Returns a member; the default if it is missing. */
+  /**
+   * Returns the value of a field, or the default if the field is missing.
+   */
   private <T> T get(String name, Function<JsonValue, T> type, T defaultValue) {
     JsonValue value = members.get(normalized(name));
     try {
@@ -143,7 +145,9 @@ public final class RegistrationBody {
     }
   }
 
-  /** Returns a text; empty if it is missing. */
+  /**
+   * Returns a string field, or an empty string if the field is missing.
+   */
   public String text(String name) {
     return get(name, JsonValue::asText, "");
   }
@@ -152,7 +156,9 @@ public final class RegistrationBody {
     return (int) Math.max(-1, Math.min(Integer.MAX_VALUE, get(name, JsonValue::asLong, 0L)));
   }
 
-  /** Returns a duration, which is a text as {@code 10s} or a number of nanoseconds. */
+  /**
+   * Returns a duration field, which is a string such as {@code 10s} or a number of nanoseconds.
+   */
   private Duration duration(String name) {
     return get(
         name,
@@ -163,7 +169,9 @@ public final class RegistrationBody {
         Duration.ZERO);
   }
 
-  /** Reads a {@link GoDuration}; a failure names what it is. */
+  /**
+   * Parses a {@link GoDuration}, and includes the given name in the error message.
+   */
   public static Duration duration(String name, String text) {
     try {
       return GoDuration.parse(text);
@@ -187,11 +195,10 @@ public final class RegistrationBody {
   }
 
   /**
-   * Returns the service that this registers.
-   *
-   * @param product empty for the node's first one
-   * @param address its own address; null for the node's
-   * @throws IllegalArgumentException if it is not valid
+   * Returns the service that this body registers.
+   * @param product the product; empty for the node's first product
+   * @param address the service's own address; null for the node's address
+   * @throws IllegalArgumentException if the registration is invalid
    */
   public LocalService service(String product, @Nullable InetAddress address) {
     String name = text("Name");
@@ -277,12 +284,16 @@ public final class RegistrationBody {
     return port;
   }
 
-  /** Returns an object inside this one; without members if it is missing. */
+  /**
+   * Returns a nested object, which is empty if the field is missing.
+   */
   private RegistrationBody part(String name) {
     return new RegistrationBody(get(name, JsonValue::asObject, JsonObject.EMPTY));
   }
 
-  /** Returns an object with these members, which are short texts. */
+  /**
+   * Copies the named fields, which must be short strings, into a new object.
+   */
   private JsonObject texts(String... names) {
     JsonObject.Builder texts = JsonObject.builder();
     for (String name : names) {
@@ -293,9 +304,8 @@ public final class RegistrationBody {
   }
 
   /**
-   * Returns the checks in the members {@code Check} and {@code Checks}.
-   *
-   * @param defaultId the ID of an only check that has none; others get a number behind it
+   * Returns the checks in the fields {@code Check} and {@code Checks}.
+   * @param defaultId the ID for a check that has none; a number is appended if there are several checks
    */
   public List<CheckSpec> checks(String defaultId, String defaultName) {
     List<JsonValue> all = new ArrayList<>(list("Checks"));
@@ -316,7 +326,9 @@ public final class RegistrationBody {
     return checks;
   }
 
-  /** Returns the check that this registers. */
+  /**
+   * Returns the check that this body registers.
+   */
   public CheckSpec check(String defaultId, String defaultName) {
     Map<CheckKind, List<String>> kinds = new EnumMap<>(CheckKind.class);
     for (CheckKind kind : CheckKind.PROBING) {
@@ -341,7 +353,8 @@ public final class RegistrationBody {
     Map.Entry<CheckKind, List<String>> kind = kinds.entrySet().iterator().next();
     Duration interval = ttl.isZero() ? duration("Interval") : ttl;
     if (interval.isZero() && kind.getKey() == CheckKind.ALIAS) {
-      interval = CheckSpec.DEFAULT_INTERVAL; // It follows at once.
+      // An alias check changes immediately, so its interval is irrelevant.
+      interval = CheckSpec.DEFAULT_INTERVAL;
     }
     if (interval.isZero()) {
       throw new IllegalArgumentException(
@@ -420,7 +433,9 @@ public final class RegistrationBody {
     return FreeText.truncate(text("Notes"), CheckSpec.MAX_TEXT);
   }
 
-  /** Returns the status that this reports. */
+  /**
+   * Returns the status in the field {@code Status}.
+   */
   public HealthStatus status() {
     String word = text("Status");
     for (HealthStatus status : HealthStatus.values()) {

@@ -23,15 +23,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The services in Consul's files with service definitions: the members {@code service}, {@code
- * services}, {@code check} and {@code checks}. All others are settings of Consul, and mean nothing
- * here. A check may be in another file than its service; one without a service belongs to the node.
- * Confined to the thread that reads them.
- *
- * <p>A service or check that is wrong is left out, and takes no other one with it.
+ * Reads services from Consul's service definition files. Only the fields {@code service}, {@code services}, {@code check} and {@code checks} are used; all others are Consul settings and are ignored. A check may be in a different file from its service, and a check without a service is a node check. Confined to the thread that reads the files.
+ * <p>An invalid service or check is skipped without affecting the others.
  */
 public final class ServiceDefinitions {
-  /** A service or a check that begins on a line of a file in Consul's own language. */
+  /**
+   * Matches the start of a service or check definition in HCL.
+   */
   private static final Pattern HCL =
       Pattern.compile("(?m)^\\s*\"?(?:services?|checks?)\"?\\s*[={\\[]");
 
@@ -101,17 +99,18 @@ public final class ServiceDefinitions {
 
   private final Map<String, LocalService> services = new LinkedHashMap<>();
 
-  /** The services of the settings, as in the tag {@code svc}. They have no IDs of their own. */
+  /**
+   * The services defined in the settings, in the format of the tag {@code svc}, because they have no explicit IDs.
+   */
   private final Set<String> inSettings = new HashSet<>();
 
   private final List<String> problems = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
 
   /**
-   * Reads files.
-   *
-   * @param configured the services of the settings, which count if a file has one of them as well
-   * @param files the text of each file by its path, in the order of their names
+   * Parses the definition files.
+   * @param configured the services defined in the settings, which take precedence over the same service in a file
+   * @param files the content of each file by path, sorted by name
    */
   public ServiceDefinitions(List<LocalService> configured, Map<String, String> files) {
     configured.forEach(service -> services.put(service.id(), service));
@@ -126,19 +125,22 @@ public final class ServiceDefinitions {
         });
   }
 
-  /** Returns the services with those of the settings, and an entry for the checks of the node. */
+  /**
+   * Returns all services, including those from the settings and the pseudo-service for node checks.
+   */
   public List<LocalService> services() {
     return List.copyOf(services.values());
   }
 
-  /** Returns one line for each thing that is left out, with its file, its name and the reason. */
+  /**
+   * Returns one line for each skipped definition, with its file, its name and the reason.
+   */
   public List<String> problems() {
     return List.copyOf(problems);
   }
 
   /**
-   * Returns one line for each check that stands beside the services of a file and counts for the
-   * whole node, which few people expect.
+   * Returns one warning for each node check in a file that also defines services. Such a check applies to the whole node, which few users expect.
    */
   public List<String> warnings() {
     return List.copyOf(warnings);
@@ -173,7 +175,7 @@ public final class ServiceDefinitions {
       if (HCL.matcher(text).find()) {
         throw new IllegalArgumentException("is HCL, which only Consul reads" + REMEDY);
       } else if (file.endsWith(".hcl") || text.isBlank()) {
-        return Map.of(); // Settings of Consul.
+        return Map.of(); // The file contains only Consul settings.
       }
     }
     Map<String, JsonValue> members = new LinkedHashMap<>();
@@ -187,7 +189,9 @@ public final class ServiceDefinitions {
     return members;
   }
 
-  /** Reads an object whose keys must be known. */
+  /**
+   * Wraps a definition after rejecting unknown keys.
+   */
   private RegistrationBody body(JsonObject definition, Set<String> keys) {
     for (String key : unknown(definition, keys)) {
       List<String> known = keys.stream().sorted().toList();
@@ -210,7 +214,9 @@ public final class ServiceDefinitions {
     return unknown;
   }
 
-  /** Returns the keys of a registration that have no effect: a check, or a service with its own. */
+  /**
+   * Returns the unknown keys in the registration of a check, or of a service and its nested checks. These keys have no effect.
+   */
   public static List<String> unknownKeys(JsonObject registration, boolean isCheck) {
     if (isCheck) {
       return unknown(registration, CHECK_KEYS);
@@ -235,9 +241,8 @@ public final class ServiceDefinitions {
   }
 
   /**
-   * Adds the name of a service or check to a message that does not have it.
-   *
-   * @param place stands for a missing name
+   * Runs a step on a definition, and adds the name of the service or check to an error message that lacks it.
+   * @param place the label to use if the definition has no name
    */
   private static void named(
       String kind, String place, JsonValue definition, Consumer<JsonObject> step) {
@@ -258,7 +263,9 @@ public final class ServiceDefinitions {
     }
   }
 
-  /** Returns the elements of a member and of its plural, which may be a list or one value. */
+  /**
+   * Returns the values of a field and of its plural form. Each field may hold an array or a single value.
+   */
   private static List<JsonValue> all(Map<String, JsonValue> members, String name) {
     List<JsonValue> all = new ArrayList<>();
     for (String key : List.of(name, name + "s")) {

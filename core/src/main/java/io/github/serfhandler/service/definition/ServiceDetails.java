@@ -8,15 +8,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What clients of Consul register about a service beyond its place, tags and checks. Immutable.
- *
- * @param address its address as it was sent, which may be a host name; empty for the node's
- * @param taggedAddresses other places where it can be reached, by the name of a network
- * @param weights {@link Weights#NONE} if none were sent
- * @param unused members of the registration that change nothing, for clients that compare them
- * @param name its name as it was sent, if that is no legal one; otherwise empty
- * @param isUnresolved whether {@code address} is a host name that has never had an address. Until
- *     it has, other nodes do not see the service
+ * The fields of a Consul service registration other than endpoint, tags and checks. Immutable.
+ * @param address the address as registered, which may be a host name; empty for the node's address
+ * @param taggedAddresses additional endpoints of the service, by network name
+ * @param weights {@link Weights#NONE} if none were registered
+ * @param unused JSON fields of the registration that have no effect, kept for clients that compare them
+ * @param name the name as registered if that is not a legal name; otherwise empty
+ * @param isUnresolved whether {@code address} is a host name that has never been resolved. Until it is, the service is invisible to other nodes
  */
 public record ServiceDetails(
     String address,
@@ -25,7 +23,9 @@ public record ServiceDetails(
     JsonObject unused,
     String name,
     boolean isUnresolved) {
-  /** Nothing of all this. */
+  /**
+   * The defaults, with no field set.
+   */
   public static final ServiceDetails NONE =
       new ServiceDetails("", Collections.emptySortedMap(), Weights.NONE, JsonObject.EMPTY);
 
@@ -33,7 +33,9 @@ public record ServiceDetails(
     taggedAddresses = Collections.unmodifiableSortedMap(new TreeMap<>(taggedAddresses));
   }
 
-  /** Creates those of a service with a legal name and a known address. */
+  /**
+   * Creates the details of a service with a legal name and a resolved address.
+   */
   public ServiceDetails(
       String address,
       SortedMap<String, TaggedAddress> taggedAddresses,
@@ -46,7 +48,9 @@ public record ServiceDetails(
     return new ServiceDetails(address, taggedAddresses, weights, unused, name, hasNoAddress);
   }
 
-  /** Returns the same with other tagged addresses. */
+  /**
+   * Returns a copy with other tagged addresses.
+   */
   ServiceDetails with(SortedMap<String, TaggedAddress> addresses) {
     return new ServiceDetails(address, addresses, weights, unused, name, isUnresolved);
   }

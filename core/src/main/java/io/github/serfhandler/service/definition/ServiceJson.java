@@ -12,14 +12,14 @@ import io.github.serfhandler.service.check.Probe;
 import java.util.List;
 
 /**
- * Writes a registration, which {@link RegistrationBody} reads: for the file, and as the {@code
- * Definition} of a check. Consul's answers have other members; package {@code api} writes those.
- * Stateless.
+ * Serializes registrations in the format that {@link RegistrationBody} reads. The format is used for the state file and for the {@code Definition} of a check. Consul's API responses have different fields and are written by the package {@code api}. Stateless.
  */
 public final class ServiceJson {
   private ServiceJson() {}
 
-  /** Returns a service without its checks. */
+  /**
+   * Serializes a service without its checks.
+   */
   public static JsonObject service(LocalService service) {
     ServiceDetails details = service.details();
     JsonObject.Builder meta = JsonObject.builder();
@@ -59,9 +59,8 @@ public final class ServiceJson {
   }
 
   /**
-   * Returns a check.
-   *
-   * @param hasSecrets whether the reader may see what {@link CheckSecrets} hides
+   * Serializes a check.
+   * @param hasSecrets whether the reader may see the values that {@link CheckSecrets} masks
    */
   public static JsonObject check(CheckSpec check, boolean hasSecrets) {
     CheckOptions options = check.options();

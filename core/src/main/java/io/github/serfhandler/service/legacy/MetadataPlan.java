@@ -13,22 +13,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node has to publish so that other nodes see the tags and metadata of its instances of
- * one service as they are registered. A pure function. Immutable.
- *
- * <p>An instance has what its node says of it, otherwise what all have in common. So a thousand
- * equal instances need one key, and a primary beside its replicas two:
- *
- * <ol>
- *   <li>The first instance of a service writes what all have in common.
- *   <li>If an instance is shown otherwise than it is registered, its node says so at once ({@link
- *       #now}). It never changes what others have.
- *   <li>If that has left more keys than needed, they are removed without haste ({@link #later}):
- *       what most instances have becomes common, after each of the others has its own.
- * </ol>
- *
- * @param shared what all instances shall have in common; empty to leave it
- * @param own what this node shall say of its instances, by their place; empty to leave it
+ * The configuration updates that this node must publish so that other nodes see the registered tags and metadata of its instances of one service. Plans are computed by pure functions. Immutable.
+ * <p>An instance has the metadata in its node's key if there is an entry for it, and otherwise the metadata in the service's shared key. A thousand identical instances therefore need one key, and a primary with replicas needs two: <ol> <li>The first instance of a service writes the shared key. <li>If the published metadata of an instance differs from its registration, its node writes an override immediately ({@link #now}). This never affects other instances. <li>Redundant keys are removed later ({@link #later}): the metadata of the majority becomes the shared value once every other instance has an override. </ol>
+ * @param shared the new shared metadata; empty to leave it unchanged
+ * @param own the new overrides of this node, by endpoint; empty to leave them unchanged
  */
 record MetadataPlan(
     Optional<SharedMetadata> shared, Optional<SortedMap<String, InstanceMetadata>> own) {
@@ -36,11 +24,10 @@ record MetadataPlan(
   static final MetadataPlan NOTHING = new MetadataPlan(Optional.empty(), Optional.empty());
 
   /**
-   * What is registered and published of a service. Immutable.
-   *
-   * @param registered the metadata of this node's instances by their place
-   * @param shared what all instances have in common
-   * @param own what this node says of its instances; also of some that it had before
+   * The registered and the published metadata of a service. Immutable.
+   * @param registered the metadata of this node's instances, by endpoint
+   * @param shared the published shared metadata
+   * @param own the published overrides of this node, which may include former instances
    */
   record State(
       SortedMap<String, InstanceMetadata> registered,
@@ -50,7 +37,9 @@ record MetadataPlan(
       return shared.map(SharedMetadata::metadata).orElse(InstanceMetadata.NONE);
     }
 
-    /** Returns whether an instance has what a user or an older version has written for all. */
+    /**
+     * Returns whether an instance has no metadata of its own and inherits shared metadata written by a user or an older release.
+     */
     private boolean follows(InstanceMetadata instance) {
       return instance.isEmpty() && shared.isPresent() && !shared.get().isRegistered();
     }
@@ -58,15 +47,13 @@ record MetadataPlan(
 
   /**
    * An instance on another node. Immutable.
-   *
-   * @param isShared whether it has what all have in common
+   * @param isShared whether the instance uses the shared metadata
    */
   record Other(InstanceMetadata metadata, boolean isShared) {}
 
   /**
-   * Returns what is wrong now.
-   *
-   * @param others whether other nodes have instances without metadata of their own
+   * Returns the urgent updates, which make the published metadata match the registrations.
+   * @param others whether other nodes have instances without an override
    */
   static MetadataPlan now(State state, boolean others) {
     SortedMap<String, InstanceMetadata> own = new TreeMap<>(state.own);
@@ -92,7 +79,9 @@ record MetadataPlan(
     return new MetadataPlan(Optional.empty(), Optional.of(own));
   }
 
-  /** Returns the same without instances at other places than these. */
+  /**
+   * Returns a copy that keeps only the overrides for the given endpoints.
+   */
   MetadataPlan only(Set<String> places) {
     return new MetadataPlan(
         shared,
@@ -109,11 +98,9 @@ record MetadataPlan(
   }
 
   /**
-   * Returns what saves keys without a change of what is shown. To be called if there is nothing to
-   * do {@link #now}.
-   *
-   * @param gone places of instances that this node has no more
-   * @param canShare whether the service can have something in common
+   * Returns the cleanup updates, which reduce the number of keys without changing the effective metadata. Call this method only if {@link #now} returns nothing to publish.
+   * @param gone the endpoints of instances that have been removed from this node
+   * @param canShare whether the service can have a shared key
    */
   static MetadataPlan later(State state, List<String> gone, List<Other> others, boolean canShare) {
     SortedMap<String, InstanceMetadata> own = new TreeMap<>(state.own);
@@ -125,7 +112,7 @@ record MetadataPlan(
           && state.shared.isPresent()
           && !state.shared.get().isRegistered()
           && state.registered.containsValue(most)) {
-        return share(most); // An older version has written it.
+        return share(most); // An older release wrote the shared key.
       }
     } else if (most != null) {
       state.registered.forEach(
@@ -144,7 +131,9 @@ record MetadataPlan(
     return own.equals(state.own) ? NOTHING : new MetadataPlan(Optional.empty(), Optional.of(own));
   }
 
-  /** Returns what more than half of all instances have; null without such a majority. */
+  /**
+   * Returns the metadata that more than half of all instances have, or null if there is no such majority.
+   */
   private static @Nullable InstanceMetadata most(State state, List<Other> others) {
     List<InstanceMetadata> all = new ArrayList<>();
     state.registered.values().forEach(one -> all.add(state.follows(one) ? state.common() : one));

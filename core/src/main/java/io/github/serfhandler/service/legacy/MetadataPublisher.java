@@ -46,40 +46,39 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes the tags and metadata of this node's services as configuration of their products, as
- * {@link MetadataPlan} says. Thread-safe; works on a thread of its own, which starts when there are
- * services or metadata, and wakes up when something has changed here or on other nodes.
- *
- * <p>It does so only while nodes of older versions are there, which do not know the record of this
- * one. What belongs to nodes or services that have been gone for a day is deleted by the first node
- * that may do so.
- *
- * <p>Where the API needs no token, every local user can register. So a node that signs what it
- * publishes leaves out what was registered without a token, here and in its record.
+ * Publishes the tags and metadata of this node's services as configuration keys of their products, according to {@link MetadataPlan}. Thread-safe. Its worker thread starts once there are services or metadata, and wakes up on local and remote changes.
+ * <p>It publishes only while the cluster has nodes of older releases, which cannot read this node's service record. Keys of nodes or services that have been gone for a day are deleted by the first node that is authorized to do so.
+ * <p>If the API requires no token, any local user can register services. A node that signs its updates therefore omits metadata registered without a token, both here and in its service record.
  */
 public final class MetadataPublisher implements SnapshotListener, AutoCloseable {
   /**
-   * How often the same key may change one after the other. A database that fails over, or somebody
-   * who tests that, must not leave two primaries.
+   * Number of changes to one key that may be published without delay. It is generous so that a database failover, or a series of failover tests, does not leave two primaries.
    */
   private static final int BURST = 30;
 
   /**
-   * The time after which a key may change once more, for an application that registers again and
-   * again with other values.
+   * Minimum interval between changes to a key once its burst is used up. This throttles an application that keeps registering different values.
    */
   private static final long PAUSE_NANOS = Duration.ofSeconds(10).toNanos();
 
-  /** How long something superfluous stays at least: an application may just restart. */
+  /**
+   * Minimum time before redundant metadata is removed, because the application may only be restarting.
+   */
   private static final long CLEANING_NANOS = Duration.ofSeconds(30).toNanos();
 
-  /** For each node of the cluster, so that they do not all publish at the same time. */
+  /**
+   * Maximum random delay per cluster node, so that nodes do not all publish at the same time.
+   */
   private static final long CLEANING_NANOS_PER_NODE = Duration.ofMillis(500).toNanos();
 
-  /** How long a key stays that belongs to nobody. Serf forgets a node a day after its end. */
+  /**
+   * Time after which an orphaned key is deleted. Serf also removes a node one day after it has gone.
+   */
   private static final long UNUSED_NANOS = Duration.ofDays(1).toNanos();
 
-  /** How long new metadata need to other nodes, where they must not be later than the service. */
+  /**
+   * Time allowed for new metadata to reach other nodes, where it must arrive no later than the service.
+   */
   private static final long ARRIVAL_NANOS = Duration.ofMillis(300).toNanos();
 
   private static final int MAX_LOGGED_ONCE = 1000;
@@ -95,14 +94,18 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
   private volatile @Nullable PublishedMetadata known;
 
-  /** Why the tags and metadata of services are not published. */
+  /**
+   * For each service whose tags and metadata are not published, the reason.
+   */
   private volatile SortedMap<Service, String> unpublished = new TreeMap<>();
 
-  // Used by the worker.
+  // The following fields are confined to the worker thread.
 
   private final Map<Service, Memory> memories = new HashMap<>();
 
-  /** Whether this node signs. */
+  /**
+   * Whether this node signs its configuration updates.
+   */
   private boolean signs;
 
   /** The rate limit of each key that has changed recently. */
@@ -114,9 +117,8 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   private final Set<String> logged = new HashSet<>();
 
   /**
-   * A service of this node. Immutable.
-   *
-   * @param metadata null if it is at no place, or at that of somebody else
+   * A local service and the metadata to publish for it. Immutable.
+   * @param metadata null if the service has no endpoint, or if its endpoint belongs to another owner
    */
   public record Source(
       LocalService service, @Nullable InstanceMetadata metadata, boolean isWithoutToken) {}
@@ -127,7 +129,9 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       return toString().compareTo(other.toString());
     }
 
-    /** Returns the key of what all instances have in common; empty if the name is too long. */
+    /**
+     * Returns the key of the shared metadata, or empty if the service name is too long for a key.
+     */
     Optional<Key> sharedKey() {
       try {
         return Optional.of(SharedMetadata.key(product, name));
@@ -143,9 +147,8 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   }
 
   /**
-   * The instances of a service on this node by their place. Immutable.
-   *
-   * @param signable the same without what was registered without a token
+   * The metadata of a service's local instances, by endpoint. Immutable.
+   * @param signable like {@code all}, but without metadata that was registered without a token
    */
   private record Registered(
       SortedMap<String, InstanceMetadata> all, SortedMap<String, InstanceMetadata> signable) {
@@ -157,18 +160,23 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   }
 
   /**
-   * What may not be published, as long as it is registered. Immutable.
-   *
-   * @param isTooLong whether other nodes see these instances without any metadata instead
+   * A registration that cannot be published. The failure is remembered until the registration changes. Immutable.
+   * @param isTooLong whether the metadata is too long, in which case the instances are published without metadata
    */
   private record Failure(Registered registered, boolean isTooLong, String reason) {}
 
-  /** What this node remembers of a service from one look to the next. */
+  /**
+   * The state of one service that is kept between publishing rounds.
+   */
   private static final class Memory {
-    /** When to look for superfluous keys. */
+    /**
+     * When to check for redundant keys next.
+     */
     long cleaning;
 
-    /** Whether there were some at the last look. They go if that is still so at the next one. */
+    /**
+     * Whether the last check found redundant keys. They are removed if the next check still finds some.
+     */
     boolean isSuperfluous;
 
     @Nullable Failure failure;
@@ -179,20 +187,16 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   }
 
   /**
-   * What is known when this node looks for something to publish. Immutable.
-   *
-   * @param all the instances, also those that are out of service or on failed nodes
+   * The inputs of one publishing round. Immutable.
+   * @param all all instances, including those that are out of service or on failed nodes
    */
   private record Round(
       Broadcaster to, Snapshot seen, View all, PublishedMetadata published, long now) {}
 
   /**
-   * Creates a publisher that waits for the first pass of discovery, and for {@link #show}.
-   *
-   * @param signer signs an update if this node has a key for that; throws a {@link
-   *     RejectedException} if the nodes would not accept it
-   * @param broadcaster null if this node does not synchronise its configuration: then nothing is
-   *     published, and the log says so
+   * Creates a publisher, which stays idle until the first discovery pass and the first call of {@link #show}.
+   * @param signer signs an update if this node has a signing key; throws a {@link RejectedException} if other nodes would reject the update
+   * @param broadcaster null if this node does not synchronize its configuration, in which case nothing is published and a warning is logged
    * @param random returns numbers from 0 to 1
    */
   public MetadataPublisher(
@@ -240,7 +244,9 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     }
   }
 
-  /** Returns the services whose tags and metadata other nodes do not see. Any thread may ask. */
+  /**
+   * Returns a problem for each service whose tags and metadata other nodes do not see. Thread-safe.
+   */
   public List<Problem> problems() {
     return unpublished.entrySet().stream()
         .map(
@@ -257,7 +263,9 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     snapshot = next;
   }
 
-  /** Takes what all nodes have published. Does not wait. */
+  /**
+   * Updates the metadata that all nodes have published. Does not block.
+   */
   public void show(PublishedMetadata published) {
     known = published;
     worker.signal();
@@ -278,7 +286,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     Map<Service, Long> delays = new HashMap<>();
     long next = WorkerThread.NEVER;
     if (needed > 0) {
-      next = needed; // All nodes have them in the record of this one.
+      next = needed; // All nodes read the metadata from this node's service record.
     } else if (broadcaster == null) {
       registered.forEach((service, one) -> warn(service, one, problems));
     } else {
@@ -341,13 +349,17 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     }
   }
 
-  /** Returns how long a node waits with something that all nodes could do, or all have to. */
+  /**
+   * Returns a random delay, scaled by cluster size, for work that every node could or must do.
+   */
   private long spread() {
     double nodes = random.getAsDouble() * snapshot.catalog().nodes().size();
     return (long) (nodes * CLEANING_NANOS_PER_NODE);
   }
 
-  /** Deletes what has been unused for long, and returns the nanoseconds until the next call. */
+  /**
+   * Deletes keys that have been unused for a day, and returns the nanoseconds until the next call.
+   */
   private long deleteUnused(Round round) throws InterruptedException {
     long now = round.now();
     Set<Key> found = round.published().unused(round.seen());
@@ -371,8 +383,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   }
 
   /**
-   * Returns the next version. It is at least the number of minutes since 1970, so that a new node
-   * that does not have the key yet exceeds the version of the others.
+   * Creates the next version of a key. Its number is at least the number of minutes since 1970, so that a new node that has not received the key yet still supersedes the existing version.
    */
   private Update next(Key key, Optional<JsonObject> content) throws InterruptedException {
     long number = replica.newest(key).map(update -> update.version().number() + 1).orElse(0L);
@@ -380,7 +391,9 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     return signer.apply(Update.of(key, Math.max(number, minutes), content));
   }
 
-  /** Returns the instances of each service on this node, and the service of each ID. */
+  /**
+   * Returns the local instances of each service, and fills {@code ids} with the service of each ID.
+   */
   private SortedMap<Service, Registered> registered(Snapshot seen, Map<String, Service> ids) {
     SortedMap<Service, Registered> all = new TreeMap<>();
     String firstProduct = seen.defaultProduct().orElse("");
@@ -409,7 +422,9 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     return all;
   }
 
-  /** What there is to do for one service. */
+  /**
+   * The work for one service in one publishing round.
+   */
   private final class Work {
     private final Round round;
     private final Service service;
@@ -429,7 +444,9 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       }
     }
 
-    /** Returns why other nodes do not see what is registered; empty if they do, or will soon. */
+    /**
+     * Returns why other nodes do not see the registered metadata; empty if they do or soon will.
+     */
     String problem() {
       return memory.failure == null ? "" : memory.failure.reason();
     }
@@ -446,7 +463,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
               round.published().ofNode(service.product(), service.name(), round.seen().self()));
       isChanging = !plan(state).equals(MetadataPlan.NOTHING);
       if (isChanging) {
-        // This node may have published more than others have shown it yet.
+        // The local replica may hold updates that the published view does not reflect yet.
         return publish(plan(newest()));
       } else if (memory.cleaning - now > 0) {
         return memory.cleaning - now;
@@ -469,7 +486,9 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       return new MetadataPlan.State(shown, shared, own);
     }
 
-    /** Returns the state as this node's own copy has it now. */
+    /**
+     * Returns the current state according to the local replica.
+     */
     private MetadataPlan.State newest() throws InterruptedException {
       Optional<Key> sharedKey = service.sharedKey();
       Optional<JsonObject> shared =
@@ -532,10 +551,13 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
           .instances(service.product(), service.name());
     }
 
-    /** Publishes a plan, and returns the nanoseconds until that is possible. */
+    /**
+     * Publishes a plan. Returns the nanoseconds until a retry, or {@link WorkerThread#NEVER} if none is needed.
+     */
     private long publish(MetadataPlan plan) throws InterruptedException {
       if (plan.equals(MetadataPlan.NOTHING)) {
-        return WorkerThread.NEVER; // The change has not come back yet.
+        // The change is published, but the published view does not reflect it yet.
+        return WorkerThread.NEVER;
       }
       long now = round.now();
       Key key = plan.shared().isPresent() ? service.sharedKey().orElseThrow() : ownKey();
@@ -550,20 +572,20 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       }
       try {
         Update next = sendable(key, plan);
-        if (next.signature().isPresent() && !signs) { // The key could not be read at the start.
+        if (next.signature().isPresent() && !signs) { // The signing key was unreadable at startup.
           signs = true;
           services.signs(true);
           return 0;
         }
         if (!round.seen().subscription().products().contains(key.product())) {
-          replica.keep(key.product()); // Otherwise it would not be sent.
+          replica.keep(key.product()); // Otherwise the update would not be sent.
         }
         UpdateResult unusedResult = replica.apply(next, "registration");
         round.to().send(key);
         limit.add(1, now);
         log.log(Level.INFO, "published the tags and metadata of %s: %s".formatted(service, next));
       } catch (RejectedException | TooLongException e) {
-        if (!isChanging) { // What is shown is right.
+        if (!isChanging) { // Only a cleanup failed; the published metadata is correct.
           memory.cleaning = now + UNUSED_NANOS;
           return UNUSED_NANOS;
         }
@@ -571,11 +593,12 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
         memory.failure = new Failure(registered, isTooLong, String.valueOf(e.getMessage()));
         warnOnce(
             "cannot publish the tags and metadata of %s: %s".formatted(service, e.getMessage()));
-        return isTooLong ? 0 : WorkerThread.NEVER; // Once more, without them.
+        // If the metadata was too long, retry without it.
+        return isTooLong ? 0 : WorkerThread.NEVER;
       } catch (StoreException e) {
         log.log(Level.DEBUG, "cannot publish " + key + ", trying again: " + e.getMessage());
         return Duration.ofSeconds(1).toNanos();
-      } catch (RuntimeException e) { // The other services must not wait for this one.
+      } catch (RuntimeException e) { // A failure of this service must not block the others.
         memory.failure = new Failure(registered, /* isTooLong= */ false, "internal error");
         log.log(
             Level.ERROR,
@@ -586,8 +609,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     }
 
     /**
-     * Returns the update of a plan. If it is too long, without the instances that this node had
-     * before: an application may restart at another port each time.
+     * Returns the update for a plan. If the update is too long, the overrides of former instances are dropped; they accumulate if an application restarts on a different port each time.
      */
     private Update sendable(Key key, MetadataPlan plan) throws InterruptedException {
       try {
@@ -617,7 +639,9 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     }
   }
 
-  /** Ends the thread; idempotent. */
+  /**
+   * Stops the worker thread. Idempotent.
+   */
   @Override
   public void close() {
     services.onMetadata(null);

@@ -24,12 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the tags of this node say about its services now, and which of their entries serf-handler
- * has added; a file keeps these. Used under the lock of {@link LocalServices}.
- *
- * <p>So it knows to whom a service belongs: to the settings, to the Serf agent whose tags announce
- * it, or to an application that has registered. Without a token, every local user can register,
- * which must not touch what belongs to others.
+ * Tracks the services in this node's Serf tags and which of the entries serf-handler has added. The added entries are persisted in a file. Used under the lock of {@link LocalServices}.
+ * <p>This determines who owns a service: the settings, the Serf agent whose tags announce it, or a registered application. Without an API token any local user can register, and such a registration must not affect the services of other owners.
  */
 final class AnnouncedTags {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -40,28 +36,35 @@ final class AnnouncedTags {
   private ManagedTags own = ManagedTags.NONE;
   private @Nullable StateFile file;
 
-  /** The services in the last tags that were read or set; null before. */
+  /**
+   * The services in the tags that were last read or set; null until then.
+   */
   private @Nullable List<ServiceRegistration> announced;
 
-  /** The same with those that have no space there. */
+  /**
+   * The services in the tags, plus those that do not fit and are only in the service record.
+   */
   private List<ServiceRegistration> known = List.of();
 
-  /** The entries in the last snapshot, and those of them that serf-handler had added. */
+  /**
+   * The {@code svc} entries in the last snapshot. The next field holds those that serf-handler had added.
+   */
   private List<String> seen = List.of();
 
   private final Set<String> withdrawn = new HashSet<>();
 
   /**
-   * Creates it for tags that are not known yet.
-   *
-   * @param recorded adds the services that have no space in the tags
+   * Creates the tracker before the tags have been read.
+   * @param recorded adds to a node the services that do not fit into its tags
    */
   AnnouncedTags(Registrations registrations, UnaryOperator<Node> recorded) {
     this.registrations = registrations;
     this.recorded = recorded;
   }
 
-  /** Reads what an earlier process has kept in a directory, and keeps changes there from now on. */
+  /**
+   * Loads the state that a previous process saved in a directory, and saves future changes there.
+   */
   void open(FileStore store, Path confDir) {
     boolean isFirst = file == null;
     StateFile next = new StateFile(store, confDir, "announced.json", LOG);
@@ -69,11 +72,13 @@ final class AnnouncedTags {
     if (isFirst) {
       own = next.read(ManagedTags.NONE, ManagedTags::parse);
     } else {
-      save(); // It has moved with this process; what it finds there is older.
+      save(); // This process has switched directories, so its state is newer than the file.
     }
   }
 
-  /** Writes again what could not be written, and waits for the disk. */
+  /**
+   * Retries a failed write and syncs the file to disk.
+   */
   void retry() {
     if (file != null) {
       file.retry();
@@ -82,7 +87,8 @@ final class AnnouncedTags {
 
   private void save() {
     if (file != null) {
-      file.writeUnsynced(own.json().indented() + "\n"); // The tags do not wait; see retry().
+      // Tag updates do not wait for the disk; see retry().
+      file.writeUnsynced(own.json().indented() + "\n");
     }
   }
 
@@ -98,12 +104,16 @@ final class AnnouncedTags {
     return own;
   }
 
-  /** Returns the services in the tags; none while these are unknown. */
+  /**
+   * Returns the services in the tags, or an empty list if the tags have not been read yet.
+   */
   List<ServiceRegistration> services() {
     return announced == null ? List.of() : announced;
   }
 
-  /** Returns the same with those that only the record has. */
+  /**
+   * Returns the services in the tags, plus those that are only in the service record.
+   */
   List<ServiceRegistration> withUntagged() {
     return known;
   }
@@ -113,14 +123,15 @@ final class AnnouncedTags {
     return announced != null;
   }
 
-  /** Withdraws a service at this place, also if others had announced it. */
+  /**
+   * Marks the entry for an endpoint as managed by serf-handler, so that it is withdrawn even if someone else announced it.
+   */
   void withdraw(String place) {
     own = own.withService(place);
   }
 
   /**
-   * Forgets that a service was down at a place. If it registers again before the tags change, that
-   * would look like a failed check.
+   * Forgets that the service at an endpoint was down. Otherwise, if it registered again before the tags change, it would inherit a failed check.
    */
   void forgetDown(String place) {
     known =
@@ -130,9 +141,8 @@ final class AnnouncedTags {
   }
 
   /**
-   * Takes the tags that the node has now, with its last products if these are lost.
-   *
-   * @param keeps whether the file belongs to this process
+   * Records the node's current tags. If they have lost the products, the last known products are used.
+   * @param keeps whether this process owns the state file and may update it
    */
   void read(ServiceTags present, boolean keeps) {
     if (keeps) {
@@ -145,25 +155,31 @@ final class AnnouncedTags {
     }
   }
 
-  /** Takes the tags of a snapshot, which can be older than those of Serf. */
+  /**
+   * Records the tags from a snapshot, which may be older than those of the Serf agent.
+   */
   void see(ServiceTags snapshot) {
     seen = snapshot.entries(ServiceTags.SVC);
     withdrawn.retainAll(seen);
   }
 
-  /** Returns the entries of serf-handler in any tags that a plan can be made of. */
+  /**
+   * Returns the entries that serf-handler manages, including withdrawn ones that a plan may still find in stale tags.
+   */
   Set<String> ownOrWithdrawn() {
     Set<String> all = new HashSet<>(own.services());
     all.addAll(withdrawn);
     return all;
   }
 
-  /** Remembers what is added, before the tags are set. */
+  /**
+   * Saves the entries that a plan adds. Called before the tags are set.
+   */
   void set(TagPlan plan) {
     withdrawn.addAll(own.services());
     withdrawn.retainAll(seen);
     keep(plan.own());
-    // Others may ask for reasons before the next pass.
+    // Other nodes may query down reasons before the next discovery pass.
     setAnnounced(plan.tags().node());
   }
 
@@ -172,19 +188,25 @@ final class AnnouncedTags {
     known = recorded.apply(node).services();
   }
 
-  /** Returns whether the tags name a service, whoever has added it. */
+  /**
+   * Returns whether the tags contain a service, regardless of who added it.
+   */
   boolean have(Registration service) {
     return own.services().contains(service.place()) || find(service).isPresent();
   }
 
-  /** Returns what other nodes know of a registered service. */
+  /**
+   * Returns a registered service as other nodes currently see it.
+   */
   Optional<ServiceRegistration> find(Registration service) {
     return known.stream()
         .filter(one -> ManagedTags.entries(one).contains(service.place()))
         .findFirst();
   }
 
-  /** Returns the products of the node without those that only came with a registration. */
+  /**
+   * Returns the node's products, excluding those that were added only by a registration without a token. Returns empty if they are not known yet.
+   */
   Optional<Set<String>> products() {
     Set<String> products = new TreeSet<>(NameRules.names(own.products()));
     products.addAll(registrations.products());
@@ -201,14 +223,15 @@ final class AnnouncedTags {
   }
 
   /**
-   * Returns whether somebody else announces an instance at the place of a service, whose owner may
-   * not change that one. Then its checks do not count.
+   * Returns whether a service is shadowed: another owner announces an instance at the same endpoint, and the service's owner may not change that instance. The checks of a shadowed service are ignored.
    */
   boolean isShadowed(Registration service) {
     return shadowed().test(service);
   }
 
-  /** Returns {@link #isShadowed} for many services, as long as nothing changes. */
+  /**
+   * Returns a predicate that evaluates {@link #isShadowed} efficiently for many services. It is valid until the next change.
+   */
   Predicate<Registration> shadowed() {
     Map<String, List<Registration>> byName =
         registrations.all().stream().collect(Collectors.groupingBy(Registration::name));
@@ -224,8 +247,7 @@ final class AnnouncedTags {
   }
 
   /**
-   * Returns the registrations that come before one, as its owner may not change them. Of two local
-   * users, the first one does: else each could turn off the checks of the other by a twin.
+   * Returns the registrations that take precedence over a service because its owner may not change them. Between two local users, the earlier registration wins; otherwise each could disable the other's checks by registering a duplicate.
    */
   private static Stream<ServiceRegistration> before(Registration service, List<Registration> all) {
     Owner owner = service.owner();
@@ -237,7 +259,9 @@ final class AnnouncedTags {
         .map(Registration::inCatalog);
   }
 
-  /** Returns the services whose checks do not count, since others announce them in the tags. */
+  /**
+   * Returns the shadowed services that have checks. Those checks are ignored.
+   */
   List<String> withoutCountingChecks() {
     Predicate<Registration> isShadowed = shadowed();
     return registrations.counted().stream()
@@ -246,7 +270,9 @@ final class AnnouncedTags {
         .toList();
   }
 
-  /** Returns a registered service that counts and that nobody else announces. */
+  /**
+   * Returns the registration with this ID if it is effective and not shadowed.
+   */
   Optional<Registration> announced(String id) {
     Predicate<Registration> isShadowed = shadowed();
     return registrations.counted().stream()

@@ -43,26 +43,25 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a service of this node is announced, and whether as one that is in use. Used
- * under the lock of {@link LocalServices}.
- *
- * <p>{@link #stateOf} has all reasons, in their order. Its answers go two ways: into the record,
- * which other nodes get at once, and into a {@link TagPlan}, which only adds what has space in the
- * tags. {@link ServiceMonitor} sets these when Serf may be disturbed again.
+ * Decides whether each local service is announced, and whether it is in rotation. Used under the lock of {@link LocalServices}.
+ * <p>{@link #stateOf} lists all criteria in order of precedence. The result goes into the service record, which other nodes receive immediately, and into a {@link TagPlan}, which includes only what fits into the Serf tags. {@link ServiceMonitor} applies the tags, subject to its rate limit.
  */
 public final class Announcer {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /** For so long, the thread that sets the tags uses the record of the one that sends it. */
+  /**
+   * How long a computed service record stays valid, so that the thread that sets the tags can reuse the result of the thread that sends the record.
+   */
   private static final long RECORD_NANOS = Duration.ofMillis(5).toNanos();
 
   /**
-   * What services leave free in the tags while all nodes read the record: for the tag of the peer
-   * port, and those that people set.
+   * Bytes that services leave free in the tags while all nodes read service records. The space is for the peer port tag and for tags set by operators.
    */
   private static final int SPARE_TAG_BYTES = 56;
 
-  /** How long a new service waits for its metadata at most. */
+  /**
+   * Maximum time that the announcement of a new service waits for its metadata to be published.
+   */
   private static final long MAX_METADATA_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Registrations registrations;
@@ -73,25 +72,34 @@ public final class Announcer {
 
   final FailOpenPolicy failOpen;
 
-  /** The last one. */
+  /**
+   * The most recent tag plan.
+   */
   private TagPlan plan = new TagPlan(new ServiceTags(Map.of()), ManagedTags.NONE, Set.of(), "");
 
-  /** When the last record was made; null if something has changed since. */
+  /**
+   * When the service record was last computed; null if something has changed since.
+   */
   private @Nullable Long recordedAt;
 
-  /** The hash of the last record. */
+  /**
+   * The hash of the last service record.
+   */
   private String told = "";
 
-  /** Whether it has changed since the last {@link #hasNews}. */
+  /**
+   * Whether the service record has changed since the last call of {@link #hasNews}.
+   */
   private boolean hasNews;
 
-  /** Whether a product that only a removed service had may leave the tags. */
+  /**
+   * Whether the settings were replaced, so that a product used only by a removed service may be dropped from the tags.
+   */
   private boolean hasNewSettings;
 
   /**
-   * Creates it before the first plan.
-   *
-   * @param hasPublisher returns whether anybody publishes the metadata of services
+   * Creates an announcer that has no plan yet.
+   * @param hasPublisher returns whether a publisher of service metadata is active
    */
   Announcer(
       Registrations registrations,
@@ -107,7 +115,9 @@ public final class Announcer {
     this.failOpen = new FailOpenPolicy(registrations);
   }
 
-  /** Returns the states of the services that are at a place, and that the settings do not hide. */
+  /**
+   * Returns the states of the services that have a resolved address and are not overridden by the settings.
+   */
   private Map<Registration, TagPlan.State> states(StateReport report) {
     Map<Registration, TagPlan.State> states = new LinkedHashMap<>();
     Predicate<Registration> isShadowed = tags.shadowed();
@@ -123,7 +133,9 @@ public final class Announcer {
     return SharedAddress.byPlace(states, registrations.guests(), drains::isInMaintenance);
   }
 
-  /** Returns the registrations whose tags a shared address does not have in its present state. */
+  /**
+   * Returns the registrations whose tags are left out of their shared address in its current state.
+   */
   Set<Registration> undescribed() {
     Set<Registration> found = new HashSet<>();
     for (SharedAddress address : addresses(states(report())).values()) {
@@ -133,7 +145,9 @@ public final class Announcer {
     return found;
   }
 
-  /** Returns what other nodes are told of a service; pending leaves them with what they know. */
+  /**
+   * Returns the state to announce for a service. Pending leaves the announced state unchanged.
+   */
   private TagPlan.State stateOf(
       Registration one, StateReport report, Predicate<Registration> isShadowed) {
     HealthStatus status = one.checks.worst();
@@ -146,14 +160,14 @@ public final class Announcer {
     if (!fails && !isOut && !isFlapping) {
       return TagPlan.State.WORKS;
     } else if (isShadowed.test(one)) {
-      return TagPlan.State.PENDING; // It may not take the instance of somebody else out of use.
+      // A shadowed service must not take another owner's instance out of rotation.
+      return TagPlan.State.PENDING;
     }
     return isOut || isFlapping ? TagPlan.State.OUT : TagPlan.State.FAILED;
   }
 
   /**
-   * Returns whether a service is out of use, whatever its own checks say: it is drained, has not
-   * worked since its drain, or a check of the node fails.
+   * Returns whether a service is out of rotation regardless of its own checks: it is drained, it has not been healthy since its drain, or a node check fails.
    */
   private boolean isOut(Registration one, StateReport report) {
     return drains.of(one).isPresent()
@@ -174,8 +188,7 @@ public final class Announcer {
   }
 
   /**
-   * Returns the places that are excluded from fail-open while they are down. Of several IDs at one
-   * port, the one that failed last decides. Workers without a port must all be excluded.
+   * Returns the endpoints that are excluded from fail-open while they are down. If several IDs share a port, the one that failed last decides. An entry for workers without a port is excluded only if all of them are.
    */
   private Set<String> excluded(Map<Registration, TagPlan.State> states) {
     Set<Registration> guests = registrations.guests();
@@ -198,14 +211,15 @@ public final class Announcer {
   }
 
   /**
-   * Gives checks without a result the state that the tags announce, so that a restart of this
-   * process, or a new registration of the same service, changes no tag.
+   * Initializes checks that have no result with the state announced in the tags, so that neither a daemon restart nor a repeated registration changes a tag.
    */
   void adopt(Registration one) {
     adopt(one, SavedStates.NONE);
   }
 
-  /** The same for the node and all its services, at the start of this process. */
+  /**
+   * Restores the states of the node checks and of all services at daemon startup, from the saved states and the tags.
+   */
   void adoptAll(SavedStates last) {
     registrations
         .nodes()
@@ -218,7 +232,8 @@ public final class Announcer {
         one.service.isNode() || one.isUnresolved() ? null : tags.find(one).orElse(null);
     boolean hasFailed =
         found != null && found.down() && drains.of(found).isEmpty() && drains.of(one).isEmpty();
-    if (!hasFailed || last.hasFailure(one.id())) { // Else the file may be old, as on a full disk.
+    // If only the tags show a failure, the file may be stale, for example because the disk was full.
+    if (!hasFailed || last.hasFailure(one.id())) {
       registrations.checks.restore(one, last, /* isAnnounced= */ found != null);
     }
     if (found != null && registrations.sharesAddress(one)) {
@@ -234,11 +249,9 @@ public final class Announcer {
   }
 
   /**
-   * Lets the tags name services that the publisher has seen, if they do not yet. Other nodes would
-   * otherwise take a new replica for a primary until its metadata arrive.
-   *
-   * @param delays the nanoseconds that the metadata need to the other nodes, by ID
-   * @return whether there are any
+   * Schedules the announcement of new services that the metadata publisher has processed. Without the delay, other nodes could mistake a new replica for a primary until its metadata arrives.
+   * @param delays by service ID, the nanoseconds that the metadata needs to reach other nodes
+   * @return whether any service is waiting to be announced
    */
   boolean announceAfter(Map<String, Long> delays) {
     long now = nanoTime.getAsLong();
@@ -254,7 +267,9 @@ public final class Announcer {
     return isWaiting;
   }
 
-  /** Returns how long a new service still waits for its metadata; a second at most. */
+  /**
+   * Returns the nanoseconds that a new service must still wait for its metadata, at most one second.
+   */
   private long announcedIn(Registration service) {
     if (!hasPublisher.getAsBoolean() || tags.have(service)) {
       return 0;
@@ -265,7 +280,9 @@ public final class Announcer {
     return Math.max(0, service.announcedFrom - now);
   }
 
-  /** Returns the services that work, and that the tags of this node have lost. */
+  /**
+   * Returns the healthy services that have disappeared from this node's tags.
+   */
   List<ServiceRegistration> missingIn(ServiceTags present) {
     if (tags.own().areIn(present)) {
       return List.of();
@@ -280,7 +297,9 @@ public final class Announcer {
         .toList();
   }
 
-  /** Returns the words for the present states. */
+  /**
+   * Returns a report that describes the current states.
+   */
   StateReport report() {
     return new StateReport(
         registrations, registrations.nodes(), drains, tags, plan.missing(), nanoTime.getAsLong());
@@ -291,24 +310,27 @@ public final class Announcer {
     return plan.problem();
   }
 
-  /** Something has changed, so that the last record may be wrong. */
+  /**
+   * Invalidates the cached service record after a change.
+   */
   void changed() {
     recordedAt = null;
   }
 
-  /** The services of the settings were replaced. */
+  /**
+   * Notes that the services defined in the settings were replaced.
+   */
   void newSettings() {
     hasNewSettings = true;
   }
 
   /**
-   * Brings the record of this node up to date, which others get at once. The thread that sets the
-   * tags may wait for Serf meanwhile.
-   *
-   * @param exchange null where only the tags tell
+   * Updates this node's service record, which other nodes receive immediately. This works even while the thread that sets the tags is waiting for the Serf agent.
+   * @param exchange null if services are announced only through the tags
    */
   void record(@Nullable RecordExchange exchange) {
-    boolean isPlanned = !plan.tags().all().isEmpty(); // Before, the services of others are unknown.
+    // Until the first plan, the services that others have put in the tags are unknown.
+    boolean isPlanned = !plan.tags().all().isEmpty();
     long now = nanoTime.getAsLong();
     boolean isCurrent = recordedAt != null && now - recordedAt < RECORD_NANOS;
     if (exchange == null || !exchange.exists() || !isPlanned || isCurrent) {
@@ -321,15 +343,19 @@ public final class Announcer {
     told = hash;
   }
 
-  /** Returns whether others were told anything new since the last call. */
+  /**
+   * Returns whether the service record has changed since the last call.
+   */
   boolean hasNews(@Nullable RecordExchange exchange) {
-    record(exchange); // The time may have changed something.
+    record(exchange); // The passage of time alone may have changed a state.
     boolean had = hasNews;
     hasNews = false;
     return had;
   }
 
-  /** Returns the tags that the node should have; the record has all services by then. */
+  /**
+   * Computes the tags that the node should have, and updates the service record with all services.
+   */
   TagPlan plan(ServiceTags present, @Nullable RecordExchange exchange) {
     StateReport report = report();
     Map<Registration, TagPlan.State> states = states(report);
@@ -382,11 +408,14 @@ public final class Announcer {
       LOG.log(Level.WARNING, next.problem());
     }
     plan = next;
-    hasNewSettings &= !next.tags().equals(present); // Nothing had to leave.
+    // If the tags are unchanged, no product had to be removed.
+    hasNewSettings &= !next.tags().equals(present);
     return next;
   }
 
-  /** Returns the tags that are set now, and remembers first what will be added. */
+  /**
+   * Returns the tags to set now, after saving the entries that they add.
+   */
   ServiceTags next(ServiceTags present, @Nullable RecordExchange exchange) {
     TagPlan next = plan(present, exchange);
     hasNewSettings = false;
@@ -394,7 +423,9 @@ public final class Announcer {
     return next.tags();
   }
 
-  /** Returns the nanoseconds until {@link #plan} may return something else without a change. */
+  /**
+   * Returns the nanoseconds until the result of {@link #plan} may change through time alone.
+   */
   long planIn() {
     long now = nanoTime.getAsLong();
     long next = WorkerThread.NEVER;
@@ -406,11 +437,10 @@ public final class Announcer {
   }
 
   /**
-   * Returns all services of this node for its record: those that the tags name, and the others.
-   *
-   * @param named the last plan of the tags, which Serf may not have yet
-   * @param states of the registered services; pending ones are not told before they have a result
-   * @param exchange knows the record before
+   * Builds the entries of this node's service record, for all services whether or not they are in the tags.
+   * @param named the latest tag plan, which the Serf agent may not have yet
+   * @param states the states of the registered services; a pending service is not added until it has a result
+   * @param exchange provides the previous record
    */
   private SortedMap<String, RecordedService> recorded(
       StateReport report,
@@ -423,7 +453,7 @@ public final class Announcer {
       ManagedTags.entries(one).forEach(entry -> inTags.putIfAbsent(entry, one));
     }
     Map<String, List<Registration>> registered =
-        new LinkedHashMap<>(); // Several can be at a place.
+        new LinkedHashMap<>(); // Several registrations can share an endpoint.
     Set<Registration> guests = registrations.guests();
     InetAddress address = exchange.address();
     Predicate<Registration> isShadowed = tags.shadowed();
@@ -540,7 +570,9 @@ public final class Announcer {
         entry.id(), entry.name(), entry.hasAddress(), checks, entry.unused(), entry.labels());
   }
 
-  /** Returns one that only the tags name. */
+  /**
+   * Builds the record entry for a service that is only in the tags and has no registration.
+   */
   private RecordedService recorded(StateReport report, ServiceRegistration service) {
     boolean isDrained = drains.of(service).isPresent();
     State state =
@@ -557,7 +589,7 @@ public final class Announcer {
   }
 
   /**
-   * Returns a service with all checks that count for it, as the catalog of other nodes lists it.
+   * Returns the entry that other nodes list in their catalog for a service, with all checks that apply to it.
    */
   private Listing.Entry entry(StateReport report, Registration one, boolean hasLabels) {
     List<Listing.Check> checks = new ArrayList<>();

@@ -27,38 +27,47 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the checks of this node's services: when each one is due, and what its result changes. Not
- * thread-safe.
- *
- * <p>A service that reports its own state is late only if its reports could arrive: not while this
- * process was stopped or starts, and its API is closed.
+ * Schedules the checks of this node's services and applies their results. Not thread-safe.
+ * <p>A TTL runs only while reports can arrive. Time during which the daemon is suspended, or is starting and its API is closed, does not count.
  */
 final class CheckScheduler {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /** The time between the first runs of two checks. */
+  /**
+   * Stagger between the first runs of two checks.
+   */
   private static final long START_NANOS = Duration.ofMillis(100).toNanos();
 
-  /** The longest time between two runs while a change has to prove itself. */
+  /**
+   * Maximum interval between runs while a health gate is evaluating a change.
+   */
   private static final long PROOF_NANOS = Duration.ofSeconds(3).toNanos();
 
-  /** How long this process may need until it takes reports. */
+  /**
+   * Time allowed for the daemon to start accepting TTL reports, in nanoseconds.
+   */
   private static final long START_LIMIT = Duration.ofMinutes(1).toNanos();
 
-  /** A delay of {@link #start} that the reports of services can have had, too. */
+  /**
+   * If {@link #start} is late by at least this much, TTL reports are assumed to have been delayed too.
+   */
   private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();
 
   private final Registrations services;
   private final Clock clock;
   private final LongSupplier nanoTime;
 
-  /** Since when an earlier process had seen services and checks in their states. */
+  /**
+   * When each service and check entered its status, as saved by the previous process.
+   */
   private Map<String, Instant> earlier = new HashMap<>();
 
   private boolean isMonitored;
   private long nextStart;
 
-  /** When {@link #start} has to be called at the latest; null if that is not known. */
+  /**
+   * The deadline for the next call of {@link #start}; null if unknown.
+   */
   private @Nullable Long planned;
 
   CheckScheduler(Registrations services, Clock clock, LongSupplier nanoTime) {
@@ -72,27 +81,32 @@ final class CheckScheduler {
     return services.checked().stream().flatMap(one -> one.checks.all().stream());
   }
 
-  /** Takes the times that an earlier process has left, by {@link SavedStates#key}. */
+  /**
+   * Sets the status timestamps saved by the previous process, keyed by {@link SavedStates#key}.
+   */
   void setEarlier(Map<String, Instant> times) {
     earlier = new HashMap<>(times);
   }
 
-  /** Returns whether an earlier process has left times of services that are not here. */
+  /**
+   * Returns whether any saved timestamps have not been claimed by a service or check yet.
+   */
   boolean hasEarlier() {
     return !earlier.isEmpty();
   }
 
-  /** Returns since when a service or check has a status that it gets now. */
+  /**
+   * Returns the timestamp for a status that a service or check is entering: the saved one if there is one, and otherwise the current time.
+   */
   private Instant since(String id, HealthStatus status) {
     Instant time = earlier.remove(SavedStates.key(id, status.word()));
     return time == null ? clock.instant() : time;
   }
 
   /**
-   * Returns the checks of a service that registers. Equal ones keep their states.
-   *
-   * @param old the service with the same ID, or else the one whose place it takes; null for none
-   * @param isRestored whether its checks have had results before, which the tags announce
+   * Creates the checks of a service that is being registered. Unchanged checks keep their state.
+   * @param old the service with the same ID, or else the one being replaced; null for none
+   * @param isRestored whether the checks had earlier results, which the tags still announce
    */
   ServiceChecks checks(LocalService service, @Nullable Registration old, boolean isRestored) {
     ServiceChecks same = old != null && old.id().equals(service.id()) ? old.checks : null;
@@ -129,9 +143,7 @@ final class CheckScheduler {
   }
 
   /**
-   * Gives a ttl check its first status, as Consul does: that of the one with the same ID which it
-   * replaces, otherwise critical until the first report. One that is added to what works has no
-   * status.
+   * Sets the initial status of a ttl check as Consul does: it inherits the status of the check with the same ID that it replaces, or else is critical until the first report. This does not apply to a check added to a healthy service, which stays pending.
    */
   private void begin(CheckTracker check, @Nullable CheckTracker old) {
     CheckState before = old == null || !old.isReport() ? null : old.state();
@@ -151,19 +163,19 @@ final class CheckScheduler {
     HealthStatus first = isRestored ? HealthStatus.PENDING : spec.first();
     CheckTracker check = new CheckTracker(spec, serviceId, first, clock.instant(), now);
     long interval = spec.period().toNanos();
-    if (spec.runs()) { // The first runs of many checks are spread, and so are the later ones.
+    if (spec.runs()) { // Stagger the first runs, which also staggers the later ones.
       long delay = Math.max(0, nextStart - now);
       check.due = now + delay % interval;
       nextStart = now + delay + START_NANOS;
     } else {
-      check.due = now + interval + (isRestored ? START_LIMIT : 0); // Until takeReports().
+      // The extra time applies until takeReports() is called.
+      check.due = now + interval + (isRestored ? START_LIMIT : 0);
     }
     return check;
   }
 
   /**
-   * Gives checks without a result the state that the tags announce, so that a restart of this
-   * process, or a new registration of the same service, changes no tag.
+   * Initializes checks that have no result with the state announced in the tags, so that neither a daemon restart nor a repeated registration changes a tag.
    */
   void adopt(Registration service, CheckResult announced) {
     for (CheckTracker check : service.checks.all()) {
@@ -175,11 +187,8 @@ final class CheckScheduler {
   }
 
   /**
-   * Gives checks without a result those of an earlier process: the tags say neither which check has
-   * failed, nor whether a drained service works.
-   *
-   * @param isAnnounced whether other nodes still have the service as that process left it. If not,
-   *     only reports count, as the next one may be hours away, and a success only within its ttl
+   * Initializes checks that have no result with the results saved by the previous process. The tags show neither which check failed nor whether a drained service is healthy.
+   * @param isAnnounced whether other nodes still see the service as that process left it. If not, only TTL checks are restored, because their next report may be hours away, and a success only within its TTL
    */
   void restore(Registration service, SavedStates last, boolean isAnnounced) {
     long now = nanoTime.getAsLong();
@@ -192,14 +201,17 @@ final class CheckScheduler {
       boolean fails = result.status() == HealthStatus.CRITICAL;
       if (isAnnounced || (check.isReport() && (fails || away.compareTo(check.spec.period()) < 0))) {
         check.adopt(result, since(check.spec.id(), result.status()), now);
-        if (service.isNode && fails) { // It keeps all services out, and may have been corrected.
+        // A failed node check keeps all services out of rotation, and may have been fixed since.
+        if (service.isNode && fails) {
           check.doubt(now);
         }
       }
     }
   }
 
-  /** Returns the checks that do not pass now. */
+  /**
+   * Returns the checks that are currently pending or critical.
+   */
   Set<String> failing() {
     Set<String> failing = new HashSet<>();
     all()
@@ -213,13 +225,12 @@ final class CheckScheduler {
   }
 
   /**
-   * Returns what does not work since a moment, and runs the checks often from now on.
-   *
-   * @param except the checks that do not count, as {@link #failing} returns them
+   * Evaluates the health gate for one service, and shortens the interval of its checks.
+   * @param except the checks to ignore, in the format returned by {@link #failing}
    */
   HealthGate.Result since(long time, Registration service, Set<String> except) {
     for (CheckTracker check : service.checks.all()) {
-      // What an alias follows is in the list itself.
+      // The target of an alias is evaluated separately.
       if (!except.contains(name(check)) && check.spec.kind() != CheckKind.ALIAS) {
         boolean hasPassed = check.hasPassedSince(time);
         if (check.spec.runs()) {
@@ -241,11 +252,10 @@ final class CheckScheduler {
   }
 
   /**
-   * Takes the report of a service about itself.
-   *
-   * @return whether its state has changed
-   * @throws IllegalArgumentException if it is no ttl check
-   * @throws NotAllowedException if somebody else reports for it
+   * Applies a status report for a ttl check.
+   * @return whether the state of the service has changed
+   * @throws IllegalArgumentException if the check is not a ttl check
+   * @throws NotAllowedException if another user reports for the check
    */
   boolean report(Registration service, String checkId, CheckResult result, Owner by) {
     CheckTracker check = service.checks.find(checkId);
@@ -264,7 +274,9 @@ final class CheckScheduler {
     return record(check, result, service) || isFirst;
   }
 
-  /** Services can report from now on, so that they have the full time for it. */
+  /**
+   * Restarts all TTLs when the API starts accepting reports, so that services get their full TTL.
+   */
   void takeReports() {
     long now = nanoTime.getAsLong();
     all()
@@ -272,7 +284,9 @@ final class CheckScheduler {
         .forEach(check -> check.due = now + check.spec.period().toNanos());
   }
 
-  /** Gives services the time that this process, and probably the whole machine, has lost. */
+  /**
+   * Extends the deadlines of all checks after this process, and probably the whole machine, was stalled.
+   */
   void makeUpForPause() {
     long now = nanoTime.getAsLong();
     long pause = planned == null ? 0 : now - planned;
@@ -283,11 +297,9 @@ final class CheckScheduler {
   }
 
   /**
-   * Adds the checks of a service that must run now; each one runs until {@link #finish}. Fails
-   * those for which the service has not reported in time, and lets aliases follow their services.
-   *
-   * @param drained the IDs of the services that are out of use by hand
-   * @return whether its state has changed
+   * Adds the due checks of a service to {@code due} and marks them as running until {@link #finish}. Also fails expired TTL checks and updates alias checks.
+   * @param drained the IDs of the drained services
+   * @return whether the state of the service has changed
    */
   boolean start(Registration service, Set<String> drained, List<CheckTracker> due) {
     long now = nanoTime.getAsLong();
@@ -324,7 +336,9 @@ final class CheckScheduler {
     return result.status() != HealthStatus.PENDING && record(alias, result, service);
   }
 
-  /** Returns the worst check of the service that an alias follows; each service counts once. */
+  /**
+   * Returns the worst check result of the aliased service. Each service is visited only once.
+   */
   private CheckResult followed(CheckTracker alias, Set<String> drained, Set<String> seen) {
     String id = alias.spec.target().get(0);
     Registration other = services.find(id);
@@ -349,9 +363,8 @@ final class CheckScheduler {
   }
 
   /**
-   * Takes the result of a check that ran; without one it runs again soon.
-   *
-   * @return whether the state of its service has changed
+   * Applies the result of a run. If the result is null, the check runs again shortly.
+   * @return whether the state of the service has changed
    */
   @SuppressWarnings("ReferenceEquality") // A new check may have the same ID.
   boolean finish(CheckTracker check, @Nullable CheckResult result) {
@@ -375,7 +388,9 @@ final class CheckScheduler {
     return isMonitored;
   }
 
-  /** Forgets the runs of a monitor that was closed: one that hangs may never finish. */
+  /**
+   * Marks the checks as monitored, and discards the runs of a previous monitor, because a hanging run may never finish.
+   */
   void startMonitoring() {
     isMonitored = true;
     all().forEach(check -> check.isRunning = false);
@@ -405,7 +420,9 @@ final class CheckScheduler {
     return true;
   }
 
-  /** Returns the nanoseconds until {@link #start} or {@link #removalIn} have something to do. */
+  /**
+   * Returns the nanoseconds until {@link #start} has work to do or {@link #removalIn} reaches zero.
+   */
   long remaining() {
     long now = nanoTime.getAsLong();
     long next = WorkerThread.NEVER;
@@ -419,7 +436,9 @@ final class CheckScheduler {
     return next;
   }
 
-  /** Returns the nanoseconds until a service has failed for too long. */
+  /**
+   * Returns the nanoseconds until a failing service is deregistered automatically.
+   */
   long removalIn(Registration service) {
     return service.service.configured() || service.service.isNode()
         ? WorkerThread.NEVER

@@ -29,9 +29,7 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
- * The files with the {@link DrainedServices}, which {@code agent}, {@code drain} and {@code
- * undrain} change. The reasons and owners are in files of their own, since earlier versions read
- * the first one. Not thread-safe, but safe beside other processes.
+ * The files that store the {@link DrainedServices}. The commands {@code agent}, {@code drain} and {@code undrain} all change them. Reasons and owners are in separate files because older releases read the main file. Not thread-safe, but safe for concurrent use by several processes.
  */
 final class DrainFile {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -39,7 +37,9 @@ final class DrainFile {
   private static final String REASONS = "drain-reasons.json";
   private static final String OWNERS = "drain-owners.json";
 
-  /** To write the file takes a thousandth of it. */
+  /**
+   * Maximum wait for the file lock; about a thousand times as long as a write takes.
+   */
   private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(5);
 
   private final FileStore store;
@@ -50,7 +50,9 @@ final class DrainFile {
   private final Path owners;
   private FileFingerprint version = FileFingerprint.MISSING;
 
-  /** Whether the file has existed. */
+  /**
+   * Whether this process has ever seen the file.
+   */
   private boolean isKnown;
 
   DrainFile(FileStore store, Path confDir) {
@@ -64,13 +66,15 @@ final class DrainFile {
   }
 
   /**
-   * Returns whether somebody has removed the file, with the whole directory: no program does so.
+   * Returns whether the file has disappeared. serf-handler never deletes it, so someone has removed the directory.
    */
   boolean isLost() {
     return isKnown && !file.toFile().exists();
   }
 
-  /** Returns what the file has, if it has changed since the last call. */
+  /**
+   * Returns the content of the file if it has changed since the last call.
+   */
   Optional<DrainedServices> changed() {
     FileFingerprint found =
         file.toFile().exists() ? FileFingerprint.of(file) : FileFingerprint.MISSING;
@@ -81,7 +85,7 @@ final class DrainFile {
     isKnown |= found.exists();
     Optional<Map<String, String>> times = read(NAME);
     if (found.exists() && times.isEmpty()) {
-      return Optional.empty(); // It is damaged, which brings no service back.
+      return Optional.empty(); // A corrupt file must not undrain any service.
     }
     Map<String, String> texts = read(REASONS).orElse(Map.of());
     Map<String, String> users = read(OWNERS).orElse(Map.of());
@@ -99,7 +103,9 @@ final class DrainFile {
     return Optional.of(new DrainedServices(drains));
   }
 
-  /** Returns the members of a file; empty if it is missing or damaged. */
+  /**
+   * Returns the JSON fields of a file, or empty if the file is missing or corrupt.
+   */
   private Optional<Map<String, String>> read(String name) {
     return new StateFile(store, confDir, name, LOG)
         .read(
@@ -119,7 +125,7 @@ final class DrainFile {
     try {
       return Instant.parse(text);
     } catch (DateTimeException e) {
-      // That it is drained matters more than since when.
+      // Keep the drain even though its start time is invalid.
       LOG.log(Level.WARNING, "%s: the time of %s is wrong".formatted(NAME, entry));
       return Instant.EPOCH;
     }
@@ -132,13 +138,11 @@ final class DrainFile {
   }
 
   /**
-   * Changes the file while no other process does, and returns what it has then.
-   *
-   * @param known what it had at the last call
-   * @throws StoreException if it cannot be written, or another process keeps the lock for some
-   *     seconds
+   * Changes the file under an inter-process lock, and returns its new content.
+   * @param known the content at the last call
+   * @throws StoreException if the file cannot be written, or another process holds the lock for several seconds
    */
-  @SuppressWarnings("try") // The lock is only held.
+  @SuppressWarnings("try") // The body does not reference the lock.
   DrainedServices change(DrainedServices known, UnaryOperator<DrainedServices> change) {
     try (FileLock held =
         FileLock.acquire(
@@ -165,7 +169,7 @@ final class DrainFile {
         var unused = write(owners, users);
       }
       if (write(file, times) == WriteResult.UNCHANGED) {
-        // Tells agent that a service was restarted, or has another reason.
+        // Touch the file to tell the daemon that a service was restarted or that a reason has changed.
         Files.setLastModifiedTime(file, FileTime.from(Instant.now()));
       }
       version = FileFingerprint.of(file);

@@ -15,24 +15,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@code drain} or {@code undrain} wants. Immutable. The {@link Drainer} of the running agent
- * carries it out; without one, the command does so itself: {@link #applyToFiles}.
- *
- * @param typed the service as the user has typed it; null for all of the node
- * @param inUse whether it is to come back
- * @param reason for those who ask why it is out of use
+ * A request of the command {@code drain} or {@code undrain}. Immutable. The {@link Drainer} of the running daemon executes it. If no daemon is running, the command executes it with {@link #applyToFiles}.
+ * @param typed the service as the user typed it; null for all services of the node
+ * @param inUse true to undrain, false to drain
+ * @param reason the reason to show while the service is drained
  * @param mustExist false if the service may register later
  */
 public record DrainRequest(
     @Nullable String typed, boolean inUse, String reason, boolean mustExist) {
   /**
-   * What has become of an order. Immutable.
-   *
-   * @param service with its product, or {@link LocalServices#ALL}
-   * @param isNodeDrained whether nothing has changed, as one service cannot come back alone
-   * @param changed the instances that were drained or brought back
-   * @param downByHand the instances that stay out of use, as somebody has set the tag {@code down}
-   * @param unsaved why it is only in the memory of this process; empty if it was saved
+   * The result of a drain request. Immutable.
+   * @param service the service with its product, or {@link LocalServices#ALL}
+   * @param isNodeDrained whether nothing changed because the whole node is drained, so that a single service cannot be undrained
+   * @param changed the instances that were drained or undrained
+   * @param downByHand the instances that stay out of rotation because the tag {@code down} was set manually
+   * @param unsaved why the change could not be saved and exists only in memory; empty if it was saved
    */
   public record Outcome(
       String service,
@@ -40,7 +37,9 @@ public record DrainRequest(
       List<String> changed,
       List<String> downByHand,
       String unsaved) {
-    /** Returns it for the answer of the agent. */
+    /**
+     * Serializes this outcome for the daemon's response.
+     */
     public JsonObject json() {
       return JsonObject.builder()
           .put("service", service)
@@ -51,7 +50,9 @@ public record DrainRequest(
           .build();
     }
 
-    /** Reads what {@link #json} returned. */
+    /**
+     * Parses the result of {@link #json}.
+     */
     public static Outcome of(JsonValue json) {
       return new Outcome(
           json.required("service").asText(),
@@ -66,14 +67,18 @@ public record DrainRequest(
     }
   }
 
-  /** Returns it for the request to the agent. */
+  /**
+   * Serializes this request for sending to the daemon.
+   */
   public JsonObject json() {
     JsonObject.Builder json =
         JsonObject.builder().put("inUse", inUse).put("reason", reason).put("mustExist", mustExist);
     return (typed == null ? json : json.put("typed", typed)).build();
   }
 
-  /** Reads what {@link #json} returned. */
+  /**
+   * Parses the result of {@link #json}.
+   */
   public static DrainRequest of(JsonValue json) {
     return new DrainRequest(
         json.member("typed").map(JsonValue::asText).orElse(null),
@@ -83,10 +88,8 @@ public record DrainRequest(
   }
 
   /**
-   * Carries it out in the files of an agent that does not answer. These, its settings and the tags
-   * say which services the node has; it checks none of them.
-   *
-   * @param serf gets the new tags; null if it is away, or an agent runs that will set them
+   * Executes this request directly on the state files of a daemon that does not respond. The node's services are determined from those files, the settings and the tags; no checks are run.
+   * @param serf the client through which the tags are updated; null if the Serf agent is unavailable or a running daemon will set the tags
    * @throws IllegalArgumentException if the node does not have the service
    */
   public Outcome applyToFiles(

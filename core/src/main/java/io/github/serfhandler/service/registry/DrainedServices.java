@@ -20,24 +20,21 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The services of this node that are out of use by hand. Immutable.
- *
- * @param drains by entry: {@code shop/web:8080}, {@code shop/web} for all ports, {@code web} of the
- *     node's first product, {@link LocalServices#ALL}, {@link LocalServices#APPLICATIONS}, or
- *     {@linkplain Drains#entryOf one service ID}
+ * The drained services of this node. Immutable.
+ * @param drains the drains by entry. An entry is {@code shop/web:8080}, {@code shop/web} for all ports, {@code web} in the node's first product, {@link LocalServices#ALL}, {@link LocalServices#APPLICATIONS}, or {@linkplain Drains#entryOf one service ID}
  */
 public record DrainedServices(Map<String, Drain> drains) {
-  /** None. */
   static final DrainedServices NONE = new DrainedServices(Map.of());
 
   /**
-   * Since when, why and by whom. Immutable.
-   *
-   * @param reason for people; empty if there is none
-   * @param owner it takes only services out of use that he may change
+   * The start time, reason and owner of a drain. Immutable.
+   * @param reason free text for operators; may be empty
+   * @param owner the drain applies only to services that this owner may change
    */
   record Drain(Instant since, String reason, Owner owner) {
-    /** Returns the same drain for a later reason, with the owner who may change more. */
+    /**
+     * Merges a later drain into this one: the start time is kept, the reason is replaced, and the more privileged owner applies.
+     */
     private Drain with(Drain next) {
       boolean isNext = next.owner.isTrusted() || !owner.isTrusted();
       return new Drain(since, next.reason, isNext ? next.owner : owner);
@@ -61,19 +58,25 @@ public record DrainedServices(Map<String, Drain> drains) {
     return drains.keySet();
   }
 
-  /** Returns these and another one. If that is drained already, only its reason changes. */
+  /**
+   * Returns a copy with one more drained entry. An entry that is already drained keeps its start time and gets the new reason.
+   */
   DrainedServices with(String entry, Drain drain) {
     return with(Set.of(entry), drain);
   }
 
-  /** Returns these and others, which are drained together. */
+  /**
+   * Returns a copy in which several entries are drained together.
+   */
   DrainedServices with(Set<String> entries, Drain drain) {
     Map<String, Drain> all = new TreeMap<>(drains);
     entries.forEach(entry -> all.merge(entry, drain, Drain::with));
     return new DrainedServices(all);
   }
 
-  /** Returns the same with another name for an entry, if there is such an entry. */
+  /**
+   * Returns a copy with an entry renamed, if the entry exists.
+   */
   DrainedServices renamed(String entry, String name) {
     Drain drain = drains.get(entry);
     return drain == null ? this : without(entry::equals).with(name, drain);
@@ -85,7 +88,9 @@ public record DrainedServices(Map<String, Drain> drains) {
     return new DrainedServices(all);
   }
 
-  /** Returns those that count for a service of somebody. */
+  /**
+   * Returns the drains that apply to services of the given owner.
+   */
   DrainedServices of(Owner service) {
     Map<String, Drain> all = new TreeMap<>(drains);
     return all.values().removeIf(drain -> !drain.owner.mayChange(service))
@@ -93,13 +98,17 @@ public record DrainedServices(Map<String, Drain> drains) {
         : this;
   }
 
-  /** Returns whether one of the entries is about a service. */
+  /**
+   * Returns whether any of the entries matches a service.
+   */
   public static boolean isAmong(
       Collection<String> entries, ServiceRegistration service, List<String> products) {
     return entriesOf(service, products).stream().anyMatch(entries::contains);
   }
 
-  /** Returns all entries that would be about a service. */
+  /**
+   * Returns all possible entries that match a service.
+   */
   private static List<String> entriesOf(ServiceRegistration service, List<String> products) {
     String name = service.product() + "/" + service.service();
     String port = ":" + service.port();
@@ -115,23 +124,24 @@ public record DrainedServices(Map<String, Drain> drains) {
   }
 
   /**
-   * Returns the drain of a service: the first one, with the first reason that people have given.
-   *
-   * @param owner of the service; only drains of those who may change it count
-   * @param products those of the node; an entry without a product is about the first one
+   * Returns the drain of a service. If several apply, the result has the earliest start time and the first non-empty reason.
+   * @param owner the owner of the service; only drains by owners that may change it apply
+   * @param products the node's products; an entry without a product refers to the first one
    */
   Optional<Drain> of(ServiceRegistration service, Owner owner, List<String> products) {
     return of(service, owner, products, (entry, drain) -> true);
   }
 
-  /** Returns the drain of a service, of those that a filter selects by their entries. */
+  /**
+   * Returns the drain of a service, considering only the drains that a filter accepts.
+   */
   Optional<Drain> of(
       ServiceRegistration service,
       Owner owner,
       List<String> products,
       BiPredicate<String, Drain> filter) {
     if (drains.isEmpty()) {
-      return Optional.empty(); // Nearly always, and faster.
+      return Optional.empty(); // Fast path for the usual case.
     }
     return entriesOf(service, products).stream()
         .sorted()
@@ -148,9 +158,8 @@ public record DrainedServices(Map<String, Drain> drains) {
   }
 
   /**
-   * Returns the entries that are about none of these services, which have ended; the oldest first.
-   *
-   * @param by who must be allowed to change them
+   * Returns the stale entries, which match none of the given services, oldest first.
+   * @param by only entries that this owner may change are returned
    */
   List<String> ended(List<ServiceRegistration> services, List<String> products, Owner by) {
     Set<String> needed = new HashSet<>();

@@ -17,14 +17,14 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Takes {@link LocalServices} out of use by hand and brings them back, for the commands and for the
- * maintenance mode of the HTTP API. It decides who may do so; {@link Drains} keeps the result.
- * Thread-safe.
+ * Drains and undrains {@link LocalServices} for the commands and for the maintenance mode of the HTTP API. This class authorizes the changes, and {@link Drains} stores them. Thread-safe.
  */
 public final class Drainer {
   private static final int MAX_LISTED = 10;
 
-  /** The lock of all others. */
+  /**
+   * Also the lock that guards all other fields.
+   */
   private final LocalServices services;
 
   private final Registrations registrations;
@@ -46,8 +46,7 @@ public final class Drainer {
   }
 
   /**
-   * Carries out the order of a command.
-   *
+   * Executes a request of the command {@code drain} or {@code undrain}.
    * @throws IllegalArgumentException if the node does not have the service
    */
   public Outcome apply(DrainRequest order) {
@@ -72,7 +71,7 @@ public final class Drainer {
         } else {
           undrain(service);
         }
-      } catch (StoreException e) { // A node with a full disk must be able to go out of use.
+      } catch (StoreException e) { // A node with a full disk must still be drainable.
         unsaved = String.valueOf(e.getMessage());
       }
       Set<String> after = drained();
@@ -88,7 +87,9 @@ public final class Drainer {
     }
   }
 
-  /** Returns the service with its product, and with its legal name if it has registered another. */
+  /**
+   * Resolves a service name as typed: adds the product, and substitutes the legal name if the service registered an illegal one.
+   */
   private String find(String name, boolean mustExist) {
     Set<String> known = new TreeSet<>();
     services.services().forEach(state -> known.add(state.service().toString()));
@@ -119,24 +120,23 @@ public final class Drainer {
   }
 
   /**
-   * Takes a service out of use, until {@link #undrain}; also after a restart of the node.
-   *
-   * @param service {@code shop/web:8080}, {@code shop/web} for all its ports, {@code web} of the
-   *     node's first product, or {@link LocalServices#ALL}
+   * Takes a service out of rotation until {@link #undrain} is called. The drain survives a restart of the node.
+   * @param service {@code shop/web:8080}, {@code shop/web} for all ports, {@code web} in the node's first product, or {@link LocalServices#ALL}
    */
   public void drain(String service) {
     drain(service, "");
   }
 
-  /** The same with a reason for people; an empty one if there is none. */
+  /**
+   * Drains a service with a reason for operators, which may be empty.
+   */
   public void drain(String service, String reason) {
     drain(service, reason, Owner.OPERATOR);
   }
 
   /**
-   * The same for a client.
-   *
-   * @throws NotAllowedException if he may not change all of it
+   * Drains a service on behalf of an API client.
+   * @throws NotAllowedException if the client may not change every matching instance
    */
   public void drain(String service, String reason, Owner by) {
     synchronized (services) {
@@ -163,17 +163,15 @@ public final class Drainer {
         String entry = registrations.sharesAddress(found) ? Drains.entryOf(found) : found.place();
         drains.add(List.of(entry), reason, announcer.report().known(), by);
       } else {
-        requireMayChange(found.name(), by); // It also ends drains of all ports.
+        requireMayChange(found.name(), by); // This also ends drains that cover all ports.
         drains.remove(found, by);
       }
     }
   }
 
   /**
-   * Drains each registered service for a client without a token, or brings them back: a drain of
-   * the node would count for services that others add later.
-   *
-   * @throws NotAllowedException if he may not change all of them
+   * Drains or undrains each registered service individually for a client without a token. A drain of the whole node would also apply to services that other users add later.
+   * @throws NotAllowedException if the client may not change all of the services
    */
   public void drainEach(boolean isDrained, String reason, Owner by) {
     synchronized (services) {
@@ -192,26 +190,27 @@ public final class Drainer {
   }
 
   /**
-   * Ends a {@link #drain} of the same service. {@link LocalServices#ALL} leaves the services
-   * drained that were drained one by one, and the other way round.
+   * Ends a {@link #drain} of the same service. Undraining {@link LocalServices#ALL} does not end the drains of individual services, and vice versa.
    */
   public void undrain(String service) {
     undrain(service, Owner.OPERATOR);
   }
 
   /**
-   * The same for a client.
-   *
-   * @throws NotAllowedException if he may not change all of it, or somebody else has drained it
+   * Undrains a service on behalf of an API client.
+   * @throws NotAllowedException if the client may not change every matching instance, or another user drained the service
    */
   public void undrain(String service, Owner by) {
     synchronized (services) {
-      requireMayChange(ServiceTags.withoutPort(service), by); // It also ends drains of all ports.
+      // This also ends drains that cover all ports.
+      requireMayChange(ServiceTags.withoutPort(service), by);
       drains.remove(List.of(service), by);
     }
   }
 
-  /** Brings all services back, however they were drained. */
+  /**
+   * Ends all drains, both of the node and of individual services.
+   */
   public void undrainAll() {
     synchronized (services) {
       drains.change(present -> DrainedServices.NONE);
@@ -219,9 +218,8 @@ public final class Drainer {
   }
 
   /**
-   * Returns whether somebody may change all services that an entry is about.
-   *
-   * @param entry as in the tag {@code svc}
+   * Returns whether an owner may change all services that match an entry.
+   * @param entry in the format of the tag {@code svc}
    */
   public boolean mayChange(String entry, Owner by) {
     synchronized (services) {
@@ -238,8 +236,7 @@ public final class Drainer {
   }
 
   /**
-   * Returns whether {@link LocalServices#ALL} is drained, so that no service can be brought back
-   * alone.
+   * Returns whether {@link LocalServices#ALL} is drained, in which case no single service can be undrained.
    */
   public boolean isNodeDrained() {
     synchronized (services) {
@@ -247,27 +244,33 @@ public final class Drainer {
     }
   }
 
-  /** Returns when a command has last drained a service or brought it back. */
+  /**
+   * Returns when a command last drained or undrained a service, in {@link System#nanoTime} units.
+   */
   public long drainedAt() {
     synchronized (services) {
       return drains.commandedAt();
     }
   }
 
-  /** Returns the check that stands for a drain of a service, and not of its whole node. */
+  /**
+   * Returns the maintenance check that represents a drain of the service itself rather than of the whole node.
+   */
   public Optional<Listing.Check> maintenance(LocalService service) {
     synchronized (services) {
       Registration found = registrations.find(service.id());
       if (found == null || isNodeDrained()) {
         return Optional.ofNullable(found).flatMap(drains::check);
       }
-      return drains // Also that of all applications, as in earlier versions.
+      return drains // For compatibility, this includes a drain of all applications.
           .of(found)
           .map(drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.encoded()));
     }
   }
 
-  /** Returns the check that stands for a drain of the node, or of all its applications. */
+  /**
+   * Returns the maintenance check that represents a drain of the node or of all its applications.
+   */
   public Optional<Listing.Check> nodeMaintenance() {
     synchronized (services) {
       return drains.nodeCheck(/* withApplications= */ true);

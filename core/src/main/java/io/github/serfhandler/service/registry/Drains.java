@@ -26,17 +26,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which services of this node are out of use by hand, since when and why, with the file that keeps
- * it. Used under the lock of {@link LocalServices}, and safe beside other processes.
- *
- * <p>A drain of one port follows its service to a new port or address. A service that is drained no
- * more comes back after its next successful check: it may have been restarted, and the last results
- * are older than that.
+ * Tracks and persists which local services are drained, since when, and why. Used under the lock of {@link LocalServices}, and safe for concurrent use by several processes.
+ * <p>A drain of one port follows its service to a new port or address. An undrained service returns to rotation only after its next successful check, because it may have been restarted since the last results.
  */
 final class Drains {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /** How many drains are kept whose services have ended: these may return. */
+  /**
+   * Maximum number of drains kept for services that are gone but may return.
+   */
   private static final int MAX_ENDED = 256;
 
   /** Precedes the service ID in the entry of a drain that applies to that ID alone. */
@@ -53,9 +51,8 @@ final class Drains {
   private long commandedAt;
 
   /**
-   * Creates it for a node without drained services.
-   *
-   * @param changed is run after each change by this process
+   * Creates an empty set of drains.
+   * @param changed called after each change made by this process
    */
   Drains(Registrations registrations, Clock clock, LongSupplier nanoTime, Runnable changed) {
     this.registrations = registrations;
@@ -66,10 +63,8 @@ final class Drains {
   }
 
   /**
-   * Reads what an earlier process has kept in a directory, and keeps changes there from now on.
-   *
-   * <p>If this process has used another one, its state moves along: what the new directory has is
-   * older, except drains by commands that knew the new settings already.
+   * Loads the drains that a previous process saved in a directory, and saves future changes there.
+   * <p>If this process used another directory before, its state moves to the new one. The content found there is discarded as stale, except for drains by commands that already used the new settings.
    */
   void open(FileStore store, Path confDir) {
     boolean isFirst = file == null;
@@ -92,7 +87,9 @@ final class Drains {
     opened = now;
   }
 
-  /** Writes what this process knows, whatever the file has. Returns whether that was possible. */
+  /**
+   * Overwrites the file with the state of this process, and returns whether that succeeded.
+   */
   private boolean keep(DrainFile to, String otherwise, Level level) {
     DrainedServices known = drained;
     try {
@@ -108,7 +105,9 @@ final class Drains {
     return drained;
   }
 
-  /** Returns why a service is out of use by hand; empty if it is not. */
+  /**
+   * Returns the drain that applies to a service; empty if the service is not drained.
+   */
   Optional<Drain> of(Registration service) {
     Optional<Drain> own = of(service.inCatalog(), service.owner()).or(() -> ofId(service));
     return own.isPresent() || !service.isOpen()
@@ -121,7 +120,9 @@ final class Drains {
     return OF_ID + service.id();
   }
 
-  /** Returns whether an entry is one of {@link #entryOf}. */
+  /**
+   * Returns whether an entry was created by {@link #entryOf}.
+   */
   static boolean isOfId(String entry) {
     return entry.startsWith(OF_ID);
   }
@@ -145,7 +146,9 @@ final class Drains {
     return ofId(service).isPresent() || isInMaintenance(service.inCatalog(), service.owner());
   }
 
-  /** Returns the same for a service that only the tags of the Serf agent have. */
+  /**
+   * Returns the drain of a service that exists only in the Serf agent's tags.
+   */
   Optional<Drain> of(ServiceRegistration service) {
     return of(service, Owner.OPERATOR);
   }
@@ -155,13 +158,12 @@ final class Drains {
   }
 
   /**
-   * Returns whether a client of the HTTP API has drained a service: Consul's maintenance mode.
-   *
-   * @param owner of the service
+   * Returns whether a client of the HTTP API has drained a service, which is Consul's maintenance mode.
+   * @param owner the owner of the service
    */
   boolean isInMaintenance(ServiceRegistration service, Owner owner) {
     if (drained.entries().isEmpty()) {
-      return false; // Nearly always, and faster.
+      return false; // Fast path for the usual case.
     }
     return (owner.equals(Owner.ANYBODY) && drained.entries().contains(LocalServices.APPLICATIONS))
         || drained
@@ -173,9 +175,12 @@ final class Drains {
             .isPresent();
   }
 
-  /** Returns the check that stands for a drain of a service itself, and not of its node. */
+  /**
+   * Returns the maintenance check that represents a drain of the service itself rather than of its node.
+   */
   Optional<Listing.Check> check(Registration service) {
-    Drain ofApplications = drained.drains().get(LocalServices.APPLICATIONS); // Also names each one.
+    // A drain of all applications also adds an entry for each service.
+    Drain ofApplications = drained.drains().get(LocalServices.APPLICATIONS);
     return drained
         .of(
             service.inCatalog(),
@@ -186,7 +191,9 @@ final class Drains {
         .map(drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.encoded()));
   }
 
-  /** Returns the check that stands for a drain of the node. */
+  /**
+   * Returns the maintenance check that represents a drain of the node.
+   */
   Optional<Listing.Check> nodeCheck(boolean withApplications) {
     Map<String, Drain> all = drained.drains();
     return Optional.ofNullable(
@@ -195,7 +202,9 @@ final class Drains {
         .map(drain -> Listing.Check.ofNodeMaintenance(drain.reason(), drain.encoded()));
   }
 
-  /** Returns the IDs of the services that are out of use by hand. */
+  /**
+   * Returns the IDs of the drained services.
+   */
   Set<String> ids() {
     return registrations.all().stream()
         .filter(one -> of(one).isPresent())
@@ -216,20 +225,23 @@ final class Drains {
     }
   }
 
-  /** A command runs, as it does around the restart of a service: failed checks run at once. */
+  /**
+   * Reruns failing checks immediately. Called for each drain or undrain command, because these commands usually surround a service restart.
+   */
   void expectRestarts() {
     commandedAt = nanoTime.getAsLong();
     registrations.all().forEach(one -> one.checks.retry(commandedAt));
   }
 
-  /** Returns when a command has last drained a service or brought it back. */
+  /**
+   * Returns when a command last drained or undrained a service, in {@link System#nanoTime} units.
+   */
   long commandedAt() {
     return commandedAt;
   }
 
   /**
-   * Reads what another process has changed, and returns whether there is something. Also writes
-   * again what was removed.
+   * Loads changes made by another process, and returns whether there were any. Also recreates the file if it was deleted.
    */
   boolean refresh() {
     if (file == null
@@ -238,7 +250,7 @@ final class Drains {
     }
     Optional<DrainedServices> found = file.changed();
     if (found.isPresent()) {
-      // Written without a change: undrain, after the restart of a service that was not drained.
+      // The file may be touched without a change: undrain does so after the restart of a service that was not drained.
       expectRestarts();
       set(found.get());
     }
@@ -247,12 +259,11 @@ final class Drains {
 
   /**
    * Changes which services are drained.
-   *
-   * @throws StoreException if it is changed, but cannot be saved
+   * @throws StoreException if the change cannot be saved; it still takes effect in memory
    */
   void change(UnaryOperator<DrainedServices> change) {
     try {
-      boolean unused = refresh(); // Another process may have changed it.
+      boolean unused = refresh(); // Another process may have changed the file.
       DrainedServices before = drained;
       set(change.apply(before));
       if (file != null) {
@@ -264,9 +275,8 @@ final class Drains {
   }
 
   /**
-   * Drains services, or changes the reason.
-   *
-   * @param reason for people; empty if there is none
+   * Drains services, or updates the reason of an existing drain.
+   * @param reason free text for operators; may be empty
    * @param known the services of the node
    */
   void add(List<String> services, String reason, List<ServiceRegistration> known, Owner by) {
@@ -316,7 +326,7 @@ final class Drains {
         .drains()
         .forEach(
             (entry, drain) -> {
-              // Earlier versions have not kept who it was.
+              // Older releases did not store the owner.
               boolean isKnown = !drain.owner().equals(Owner.TRUSTED);
               if (filter.test(entry) && isKnown && !by.mayChange(drain.owner())) {
                 String name = named(entry).map(Registration::place).orElse(entry);
@@ -333,7 +343,8 @@ final class Drains {
     Drain drain = drained.drains().get(before);
     if (drain == null || registrations.at(before).isEmpty()) {
       move(before, after.place());
-    } else if (!before.equals(after.place())) { // The IDs that stay behind stay drained.
+    // The IDs that remain at the old endpoint stay drained.
+    } else if (!before.equals(after.place())) {
       change(present -> present.with(after.place(), drain));
     }
   }
@@ -357,12 +368,11 @@ final class Drains {
   }
 
   /**
-   * Does the same for services of the settings. What the tags announced last shows that one has
-   * moved, also if this process was restarted to read the new settings.
+   * Moves the drains of services whose endpoint has changed in the settings. A move is detected by comparison with the last announced tags, which works even if the daemon was restarted to load the new settings.
    */
   void moveConfigured(Set<String> announced) {
     if (!registrations.checks.isMonitored() || registrations.products().isEmpty()) {
-      return; // A command may know newer settings than the process that announces the services.
+      return; // A command may have newer settings than the daemon that announces the services.
     }
     List<Registration> all = registrations.all();
     for (String entry : Set.copyOf(drained.entries())) {
@@ -383,8 +393,7 @@ final class Drains {
   }
 
   /**
-   * Forgets the oldest drains of services that have ended, if there are many. Those of the known
-   * services always have space, so nobody can keep others from a drain.
+   * Evicts the oldest drains of services that are gone once there are too many. Drains of known services are never evicted or refused, so no user can prevent others from draining.
    */
   private DrainedServices withoutOldest(
       DrainedServices present, List<ServiceRegistration> known, Owner by) {
@@ -399,7 +408,9 @@ final class Drains {
     return present.without(Set.copyOf(ended.subList(0, surplus))::contains);
   }
 
-  /** Returns whether two entries are about the same service, and not about different ports. */
+  /**
+   * Returns whether two entries name the same service and do not specify different ports.
+   */
   private static boolean isSame(String one, String other) {
     String name = ServiceTags.withoutPort(one);
     return name.equals(ServiceTags.withoutPort(other))

@@ -40,10 +40,14 @@ import java.util.concurrent.TimeUnit;
 final class FailOpenPolicy {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /** The time that a state change needs to arrive in a record. */
+  /**
+   * The time that a state change needs to propagate through a service record.
+   */
   private static final long RECORD_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** The additional time that it needs in Serf's tags, whose updates are rate-limited. */
+  /**
+   * The additional time that a state change needs to propagate through Serf's tags, whose updates are rate-limited.
+   */
   private static final long TAGS_NANOS = Duration.ofSeconds(10).toNanos();
 
   /** How long another instance has to be healthy before a shared outage is over. */
@@ -60,7 +64,9 @@ final class FailOpenPolicy {
   /** The IDs of the failing services that have been in rotation through fail-open. */
   private final Set<String> failedOpen = new HashSet<>();
 
-  /** For each of these, since when another instance has been healthy. */
+  /**
+   * For each service in {@link #failedOpen}, since when another instance has been healthy.
+   */
   private final Map<String, Long> recoveredAt = new HashMap<>();
 
   /** When the next grace period ends; only valid if {@link #hasDeadline}. */
@@ -81,8 +87,7 @@ final class FailOpenPolicy {
   }
 
   /**
-   * Takes the current state of the cluster. Thread-safe, and does not block.
-   *
+   * Records the current state of the cluster. Thread-safe, and does not block.
    * @param catalog empty while the Serf agent is unavailable
    * @return whether {@link #update} has to be called
    */
@@ -91,7 +96,9 @@ final class FailOpenPolicy {
     return isUndecided;
   }
 
-  /** Evaluates the current states, and returns whether another service is excluded now. */
+  /**
+   * Evaluates the current states, and returns whether a service has become excluded.
+   */
   boolean update(long now) {
     Map<Registration, Long> failing = new HashMap<>();
     Set<String> ids = new HashSet<>();
@@ -107,7 +114,8 @@ final class FailOpenPolicy {
     failedAlone.retainAll(ids);
     failedOpen.retainAll(ids);
     recoveredAt.keySet().retainAll(ids);
-    isUndecided = failedAlone.size() < ids.size(); // Before the cluster is read: see() may race.
+    // Set this before reading the cluster, because see() may run concurrently.
+    isUndecided = failedAlone.size() < ids.size();
     hasDeadline = false;
     boolean isChanged = false;
     for (Map.Entry<Registration, Long> entry : failing.entrySet()) {

@@ -4,47 +4,51 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Whether the services of this node work since a change, for example of their configuration: each
- * check has to pass once more, and may not fail afterwards. What did not work before the change,
- * what is drained, and a standby beside a healthy active instance do not count. Thread-safe.
+ * Verifies that this node's services are healthy after a change, such as a configuration update. Each check must pass once more and must not fail afterwards. Checks that failed before the change, drained services, and a standby with a healthy active instance are ignored. Thread-safe.
  */
 public final class HealthGate {
   private final LocalServices services;
   private final Set<String> brokenBefore;
 
-  /** When the change was in effect; empty before. */
+  /**
+   * When the change took effect; empty until then.
+   */
   private Optional<Long> since = Optional.empty();
 
-  /** To be created before the change. */
+  /**
+   * Creates a gate, which must happen before the change is applied.
+   */
   HealthGate(LocalServices services, Set<String> brokenBefore) {
     this.services = services;
     this.brokenBefore = Set.copyOf(brokenBefore);
   }
 
-  /** Returns the checks that do not count, for another process that goes on. */
+  /**
+   * Returns the checks that are ignored because they failed before the change, so that another process can resume the gate.
+   */
   public Set<String> brokenBefore() {
     return brokenBefore;
   }
 
   /**
-   * What does not work. Immutable.
-   *
-   * @param isFailure whether it has worked since the change
-   * @param reason one line without configuration; empty if all works
+   * The current result of the gate. Immutable.
+   * @param isFailure whether a check failed after it had passed since the change
+   * @param reason one line that says what is unhealthy and contains no configuration data; empty if everything is healthy
    */
   public record Result(boolean isFailure, String reason) {
     static final Result WORKS = new Result(false, "");
   }
 
   /**
-   * The change, or its return, is in effect: all checks run again soon, and this is about their
-   * results.
+   * Starts the evaluation once the change or its rollback has taken effect. All checks are rerun shortly, and only the new results apply.
    */
   public synchronized void begin() {
     since = Optional.of(services.checkAgain());
   }
 
-  /** Returns what does not work since {@link #begin}; all checks run every few seconds. */
+  /**
+   * Returns the result of the checks since {@link #begin}. While this method is polled, all checks run every few seconds.
+   */
   public synchronized Result result() {
     return since.isEmpty() ? Result.WORKS : services.since(since.get(), brokenBefore);
   }

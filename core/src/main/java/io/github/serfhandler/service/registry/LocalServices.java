@@ -36,30 +36,18 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The services of this node, from the settings and from the HTTP API, with the states of their
- * checks. Thread-safe. Only {@link #announce} waits for the Serf agent; {@link ServiceMonitor} runs
- * the checks.
- *
- * <p>It lives as long as the process, also when the settings are read again. Each fact has one
- * owner:
- *
- * <ul>
- *   <li>{@link Registrations}: the services, with the states of their checks
- *   <li>{@link Drains}: which ones are out of use by hand
- *   <li>{@link AnnouncedTags}: what other nodes see now
- *   <li>{@link Announcer}: from these three, what they are told; {@link StateReport} explains it
- * </ul>
- *
- * <p>This class is their lock, gives them the settings and the tags, and tells who waits of each
- * change. Requests from outside go to its {@link #registrar} and its {@link #drainer}.
+ * The registry of this node's services, from the settings and from the HTTP API, with the states of their checks. Thread-safe. Only {@link #announce} blocks on the Serf agent; {@link ServiceMonitor} runs the checks.
+ * <p>The registry lives as long as the process and survives a reload of the settings. Each part of its state has one owner: <ul> <li>{@link Registrations}: the services and the states of their checks <li>{@link Drains}: which services are drained <li>{@link AnnouncedTags}: what other nodes currently see <li>{@link Announcer}: what to announce, derived from the other three; {@link StateReport} explains the result </ul>
+ * <p>This class is the lock for those objects, passes the settings and the Serf tags to them, and notifies listeners of each change. External requests go to its {@link #registrar} and its {@link #drainer}.
  */
 public final class LocalServices {
-  /** Drains all services of the node. */
+  /**
+   * The drain entry that matches all services of the node.
+   */
   public static final String ALL = "*";
 
   /**
-   * Drains what has registered without a token, and will. Every local user can do so, which must
-   * not touch what others add to the node later.
+   * The drain entry that matches all current and future services registered anonymously without a token. Any local user can set it, so it must not affect services that other owners add later.
    */
   public static final String APPLICATIONS = "*applications";
 
@@ -84,21 +72,29 @@ public final class LocalServices {
 
   private final FailOpenPolicy failOpen;
 
-  /** Where changes are kept; null before {@link #open}. */
+  /**
+   * The configuration directory in which state is saved; null before {@link #open}.
+   */
   @GuardedBy("this")
   private @Nullable Path directory;
 
-  /** What an earlier process has left, until the first tags come. */
+  /**
+   * The states saved by the previous process, kept until the tags are first read.
+   */
   @GuardedBy("this")
   private SavedStates last = SavedStates.NONE;
 
-  /** Tells the other nodes of all services; null where only the tags do. */
+  /**
+   * Replicates this node's service record; null if services are announced only through the tags.
+   */
   private volatile @Nullable RecordExchange records;
 
   private volatile Runnable monitor = () -> {};
   private volatile @Nullable Runnable publisher;
 
-  /** Creates one without services, which keeps nothing until {@link #open}. */
+  /**
+   * Creates an empty registry, which saves nothing until {@link #open} is called.
+   */
   public LocalServices(Clock clock) {
     this(clock, System::nanoTime);
   }
@@ -117,20 +113,22 @@ public final class LocalServices {
     this.drainer = new Drainer(this, registrations, drains, tags, announcer);
   }
 
-  /** Returns where applications add and remove their services, and report their states. */
+  /**
+   * Returns the entry point for registering and deregistering services and for reporting their status.
+   */
   public Registrar registrar() {
     return registrar;
   }
 
-  /** Returns where services are taken out of use by hand, and brought back. */
+  /**
+   * Returns the entry point for draining and undraining services.
+   */
   public Drainer drainer() {
     return drainer;
   }
 
   /**
-   * Reads what an earlier process has kept in a configuration directory, and keeps changes there
-   * from now on. Does nothing if it is the same directory as before. If this process has used
-   * another one, its state moves along.
+   * Loads the state that a previous process saved in a configuration directory, and saves future changes there. Does nothing if the directory is already open. If another directory was open, the current state moves to the new one.
    */
   public synchronized void open(FileStore store, Path confDir) {
     Path old = directory;
@@ -153,8 +151,7 @@ public final class LocalServices {
   }
 
   /**
-   * Reads again which services are drained, if another process has changed that. Also writes again
-   * what could not be written, or was removed.
+   * Reloads the drains if another process has changed them. Also retries failed writes and recreates deleted files.
    */
   public synchronized void refresh() {
     registrations.retry();
@@ -164,7 +161,9 @@ public final class LocalServices {
     }
   }
 
-  /** Sets who tells the other nodes of all services; null if only the tags do. */
+  /**
+   * Sets the exchange that replicates this node's service record, or null to announce services only through the tags.
+   */
   public void tell(@Nullable RecordExchange exchange) {
     records = exchange;
     if (exchange != null) {
@@ -173,15 +172,16 @@ public final class LocalServices {
   }
 
   /**
-   * Returns the nanoseconds until nodes count as older ones, which know no records; 0 if there are
-   * some, {@link WorkerThread#NEVER} if there are none.
+   * Returns the nanoseconds until nodes without service records are considered to run an older release: 0 if there are such nodes already, and {@link WorkerThread#NEVER} if there are none.
    */
   public long olderNodesIn() {
     RecordExchange exchange = records;
     return exchange == null ? 0 : exchange.olderNodesIn();
   }
 
-  /** Returns a catalog with the services that other nodes have told, and the tags do not name. */
+  /**
+   * Adds to a catalog the services that are in the nodes' service records but not in their tags.
+   */
   public Catalog complete(Catalog members) {
     RecordExchange exchange = records;
     return exchange == null ? members : exchange.complete(members);
@@ -192,32 +192,36 @@ public final class LocalServices {
     return exchange == null ? node : exchange.withUntagged(node);
   }
 
-  /** Returns what people are told now. */
   @GuardedBy("this")
   private StateReport report() {
     return announcer.report();
   }
 
-  /** Returns whether it keeps this directory and has read the tags, so that it can answer. */
+  /**
+   * Returns whether the registry uses this directory and has read the tags, so that it can serve requests for it.
+   */
   public synchronized boolean isCurrentFor(Path confDir) throws IOException {
     return directory != null && tags.isKnown() && Files.isSameFile(directory, confDir);
   }
 
   /**
-   * Returns what the status file would have now.
-   *
-   * @param hasValues whether the reader may see the values in the answers of applications
+   * Returns the current content for the status file.
+   * @param hasValues whether the reader may see unmasked values in check output
    */
   public String status(boolean hasValues) {
     return ServiceStatusFile.status(this, hasValues);
   }
 
-  /** Returns what the status file has when its monitor ends. */
+  /**
+   * Returns the content for the status file when the monitor stops.
+   */
   String lastStatus() {
     return ServiceStatusFile.last(this, clock.instant());
   }
 
-  /** Sets what the monitor does after each change. It must not wait. */
+  /**
+   * Starts monitoring and sets the callback that notifies the monitor of each change. The callback must not block.
+   */
   synchronized void onChange(Runnable task) {
     registrations.checks.startMonitoring();
     registrations.reports.start();
@@ -225,14 +229,15 @@ public final class LocalServices {
   }
 
   /**
-   * Sets what the {@link MetadataPublisher} does after each change; null without one. It must not
-   * wait.
+   * Sets the callback that notifies the {@link MetadataPublisher} of each change, or null if there is no publisher. The callback must not block.
    */
   public void onMetadata(@Nullable Runnable task) {
     publisher = task;
   }
 
-  /** Tells the record, the monitor and the publisher of a change. */
+  /**
+   * Notifies the record exchange, the monitor and the publisher of a change.
+   */
   synchronized void changed() {
     announcer.changed();
     RecordExchange exchange = records;
@@ -254,8 +259,7 @@ public final class LocalServices {
   }
 
   /**
-   * Returns whether there is nothing to check, to announce or to withdraw, and the status file of
-   * an earlier process names no service. A record may still name a deregistered service.
+   * Returns whether there is nothing to check, announce or withdraw, and the previous process's status file lists no service. The registry is not idle while a service record exists, because the record may still list a deregistered service.
    */
   synchronized boolean isIdle() {
     RecordExchange exchange = records;
@@ -268,22 +272,22 @@ public final class LocalServices {
   }
 
   /**
-   * Returns why other nodes could not receive these services of the settings together with those
-   * from all other sources, and the remedy; empty if they could.
+   * Returns why these services from the settings, together with those from all other sources, would exceed the limits of the service record, and the remedy; empty if they fit.
    */
   public synchronized Optional<String> excess(List<LocalService> configured) {
     return new RecordAdmission(registrations, tags).excess(configured);
   }
 
-  /** Returns what other nodes do not receive because the record of this node is full. */
+  /**
+   * Returns the problems caused by data that was omitted because this node's service record is full.
+   */
   List<Problem> recordProblems() {
     RecordExchange exchange = records;
     return exchange == null ? List.of() : RecordAdmission.problems(exchange.omitted());
   }
 
   /**
-   * Replaces the services of the settings; equal checks keep their states. One that has moved to
-   * another port is withdrawn at the old one, also if others had announced it there.
+   * Replaces the services defined in the settings. Unchanged checks keep their state. A service that has moved to another port is withdrawn from the old port, even if someone else announced it there.
    */
   public synchronized void configure(List<LocalService> configured) {
     List<Registration> before = registrations.checked();
@@ -300,9 +304,7 @@ public final class LocalServices {
   }
 
   /**
-   * Returns all services for the {@link MetadataPublisher}, as of one moment: who has registered
-   * one must not be asked after it has left.
-   *
+   * Returns a consistent snapshot of all services for the {@link MetadataPublisher}. It includes how each service was registered, which cannot be looked up once the service is deregistered.
    * @param node the address of this node; null while it is unknown
    */
   public synchronized List<MetadataPublisher.Source> sources(@Nullable InetAddress node) {
@@ -323,8 +325,7 @@ public final class LocalServices {
   }
 
   /**
-   * Sets whether this node signs what it publishes. Then other nodes get no tags and metadata that
-   * any local user can have registered.
+   * Sets whether this node signs its configuration updates. If it does, tags and metadata that any local user could have registered are not sent to other nodes.
    */
   public synchronized void signs(boolean hasKey) {
     registrations.setSigning(hasKey);
@@ -332,8 +333,7 @@ public final class LocalServices {
   }
 
   /**
-   * Returns the checks that must run now; each one runs until {@link #finish}. Fails those whose
-   * service has not reported in time, and removes services that failed for too long.
+   * Returns the checks that are due and marks them as running until {@link #finish}. Also fails expired TTL checks and deregisters services that have failed for too long.
    */
   synchronized List<CheckTracker> start() {
     List<CheckTracker> due = new ArrayList<>();
@@ -361,8 +361,7 @@ public final class LocalServices {
   }
 
   /**
-   * Returns where others look for the service of a check; null if it has no port or address.
-   *
+   * Returns the advertised address and port of a check's service; null if the service has no port or no address other than loopback.
    * @param node the address of this node; null while it is unknown
    */
   synchronized @Nullable InetSocketAddress placeOf(CheckTracker check, @Nullable InetAddress node) {
@@ -373,7 +372,9 @@ public final class LocalServices {
         : new InetSocketAddress(address, one.service.port());
   }
 
-  /** Takes the result of a check that ran; without one it runs again soon. */
+  /**
+   * Applies the result of a run. If the result is null, the check runs again shortly.
+   */
   synchronized void finish(CheckTracker check, @Nullable CheckResult result) {
     if (registrations.checks.finish(check, result)) {
       changed();
@@ -386,8 +387,7 @@ public final class LocalServices {
   }
 
   /**
-   * Takes the tags that the node has now, with its last products if these are lost. They are the
-   * states of checks without a result.
+   * Records the node's current tags, using the last known products if the tags have lost them. On the first call, the tags provide the initial state of checks that have no result.
    */
   public synchronized void adopt(ServiceTags present) {
     tags.see(present);
@@ -397,14 +397,14 @@ public final class LocalServices {
   @GuardedBy("this")
   private void read(ServiceTags present) {
     boolean isFirst = !tags.isKnown();
-    // Without a monitor, the file may be that of another process.
+    // Without a monitor, the file may belong to another process.
     tags.read(present, /* keeps= */ registrations.checks.isMonitored());
     if (isFirst) {
       registrar.verify();
     }
     drains.moveConfigured(tags.own().services());
     if (isFirst && !last.isOfEarlierBoot()) {
-      // A command runs no check that could correct an old result.
+      // A command runs no checks, so it could never correct a stale result.
       announcer.adoptAll(registrations.checks.isMonitored() ? last : SavedStates.NONE);
     }
     last = SavedStates.NONE;
@@ -415,25 +415,30 @@ public final class LocalServices {
     announcer.record(records);
   }
 
-  /** Returns whether others were told anything new since the last call. */
+  /**
+   * Returns whether the service record has changed since the last call.
+   */
   synchronized boolean hasNews() {
     return announcer.hasNews(records);
   }
 
-  /** Returns the tags that the node should have; the record has all services by then. */
+  /**
+   * Computes the tags that the node should have, and updates the service record with all services.
+   */
   synchronized TagPlan plan(ServiceTags present) {
     return announcer.plan(present, records);
   }
 
-  /** Returns the nanoseconds until {@link #plan} may return something else without a change. */
+  /**
+   * Returns the nanoseconds until the result of {@link #plan} may change through time alone.
+   */
   synchronized long planIn() {
     return announcer.planIn();
   }
 
   /**
-   * Sets the tags of the local agent as the services need them.
-   *
-   * @throws io.github.serfhandler.client.SerfException if the agent does not answer
+   * Updates the tags of the local Serf agent to match the services.
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   public LocalTags.Change announce(SerfClient client) throws IOException, InterruptedException {
     Path confDir;
@@ -444,25 +449,30 @@ public final class LocalServices {
         client, confDir, this::next, warning -> LOG.log(Level.WARNING, warning));
   }
 
-  /** Returns the next tags, and remembers first what will be added. */
+  /**
+   * Returns the tags to set next, after saving the entries that they add.
+   */
   synchronized ServiceTags next(ServiceTags present) {
     read(present);
     return announcer.next(present, records);
   }
 
-  /** Returns whether the tags have lost entries: Serf forgets them when it reads its settings. */
+  /**
+   * Returns whether the tags have lost entries that serf-handler added. The Serf agent drops them when it reloads its configuration.
+   */
   synchronized boolean hasLostTags(ServiceTags present) {
     return !tags.own().areIn(present);
   }
 
-  /** Returns whether a service that was announced before has no result of its checks yet. */
+  /**
+   * Returns whether a previously announced service has no check result yet.
+   */
   synchronized boolean isStarting() {
     return report().isStarting();
   }
 
   /**
-   * Returns the services that work, and that the tags of this node have lost: Serf forgets them
-   * when it restarts or reads its settings. They return within seconds.
+   * Returns the healthy services that have disappeared from this node's tags. The Serf agent drops them when it restarts or reloads its configuration, and they are restored within seconds.
    */
   public synchronized List<ServiceRegistration> missingIn(Node self) {
     return announcer.missingIn(new ServiceTags(self.tags()));
@@ -478,12 +488,16 @@ public final class LocalServices {
     return registrations.reports.problem();
   }
 
-  /** Returns the services whose checks do not count, since others announce them in the tags. */
+  /**
+   * Returns the services whose checks are ignored because another owner announces the same endpoint.
+   */
   synchronized List<String> shadowed() {
     return tags.withoutCountingChecks();
   }
 
-  /** Returns the services that are not announced as their host names have no address. */
+  /**
+   * Returns the services that are not announced because their host names do not resolve.
+   */
   synchronized List<String> unresolved() {
     return registrations.all().stream()
         .filter(Registration::isUnresolved)
@@ -491,12 +505,16 @@ public final class LocalServices {
         .toList();
   }
 
-  /** Returns the services whose checks do not count, since the settings name them without any. */
+  /**
+   * Returns the services whose checks are ignored because the settings define the same service without checks.
+   */
   synchronized List<String> withoutTheirChecks() {
     return registrations.withoutTheirChecks();
   }
 
-  /** Returns a service by its ID, or that of the settings that replaces it. */
+  /**
+   * Returns the state of the service with this ID, or of the configured service that overrides it.
+   */
   public synchronized Optional<ServiceState> service(String id) {
     return Optional.ofNullable(registrations.find(id))
         .filter(one -> !one.service.isNode())
@@ -514,28 +532,36 @@ public final class LocalServices {
   }
 
   /**
-   * Returns the answer to {@link DownReasons#QUERY}, also if no service is down: who asks waits.
+   * Returns the response to {@link DownReasons#QUERY}. There is a response even if no service is down, because the sender waits for one.
    */
   public synchronized byte[] downReasons() {
     return DownReasons.answer(report().downReasons());
   }
 
-  /** Returns the drained services that only the tags of the Serf agent name, with the reason. */
+  /**
+   * Returns the drained services that exist only in the Serf agent's tags, each with its reason.
+   */
   public synchronized Map<String, String> drainedWithoutChecks() {
     return report().drainedWithoutChecks();
   }
 
-  /** Returns whether the services work after a change that follows now. */
+  /**
+   * Creates a health gate for a change that is about to be applied.
+   */
   public synchronized HealthGate proof() {
     return new HealthGate(this, registrations.checks.failing());
   }
 
-  /** The same after a restart of this process, see {@link HealthGate#brokenBefore}. */
+  /**
+   * Resumes a health gate after a restart of the daemon; see {@link HealthGate#brokenBefore}.
+   */
   public HealthGate proof(Set<String> brokenBefore) {
     return new HealthGate(this, brokenBefore);
   }
 
-  /** Runs all checks again, as after a restart of the services, and returns the time. */
+  /**
+   * Reruns all checks as after a restart of the services, and returns the current {@link System#nanoTime} value.
+   */
   synchronized long checkAgain() {
     long now = nanoTime.getAsLong();
     registrations.checked().forEach(one -> one.checks.restart(now));

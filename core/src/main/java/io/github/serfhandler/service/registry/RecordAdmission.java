@@ -16,9 +16,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Decides whether a registration or new settings fit into the record of this node, together with
- * the services from all other sources. It changes nothing. Used under the lock of {@link
- * LocalServices}.
+ * Decides whether a registration or new settings fit into this node's service record together with the services from all other sources. This class changes no state. Used under the lock of {@link LocalServices}.
  */
 final class RecordAdmission {
   private final Registrations registrations;
@@ -30,9 +28,7 @@ final class RecordAdmission {
   }
 
   /**
-   * Returns the registrations that must be removed so that a new one fits; usually none. They are
-   * the newest ones of the local user who uses the most space, so that no user can fill the record.
-   *
+   * Returns the registrations that must be evicted so that a new one fits; usually none. The newest registrations of the local user who uses the most space are evicted, so that no user can monopolize the service record.
    * @throws IllegalArgumentException if the service does not fit even then
    */
   List<Registration> admit(LocalService service, Owner by) {
@@ -77,8 +73,7 @@ final class RecordAdmission {
   }
 
   /**
-   * Returns the problems of a record that is not complete. That can happen in spite of this class:
-   * a start accepts any settings, and reasons and maintenance need space too.
+   * Returns the problems of an incomplete service record. Admission control cannot always prevent this, because any settings are accepted at startup, and down reasons and maintenance entries also need space.
    */
   static List<Problem> problems(RecordLimits.Omitted omitted) {
     List<Problem> found = new ArrayList<>();

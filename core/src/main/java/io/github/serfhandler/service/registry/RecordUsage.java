@@ -18,14 +18,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How much of the node's record a set of services needs. Immutable.
- *
- * <p>The size is computed from the definitions alone, so whether a service is accepted does not
- * depend on its health. It leaves out reasons and check output, which the record drops first when
- * it is full.
- *
- * @param instances the number of distinct names, addresses and ports
- * @param mostIds the largest number of service IDs that share one of them
+ * The space that a set of services needs in the node's service record. Immutable.
+ * <p>The size is computed from the definitions alone, so whether a service is accepted does not depend on its health. It excludes reasons and check output, which are dropped first when the record is full.
+ * @param instances the number of distinct combinations of name, address and port
+ * @param mostIds the largest number of service IDs that share one instance
  */
 record RecordUsage(int instances, int mostIds, long bytes) {
   /** Bytes for each instance, for the fields that the node adds to a definition. */
@@ -33,10 +29,9 @@ record RecordUsage(int instances, int mostIds, long bytes) {
 
   /**
    * The bytes that one registration needs. Immutable.
-   *
-   * @param alone if no other ID has its address
-   * @param shared otherwise; its tags and metadata then appear twice
-   * @param checks its checks alone; those of the node are repeated for each service ID
+   * @param alone the size if no other ID has the same address
+   * @param shared the size if the address is shared, in which case the tags and metadata appear twice
+   * @param checks for a node pseudo-service, the size of its checks, which are repeated for each service ID
    */
   record Size(int alone, int shared, int checks) {
     static Size of(LocalService service) {

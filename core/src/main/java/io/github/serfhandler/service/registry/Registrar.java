@@ -23,16 +23,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What applications do to the {@link LocalServices} over the HTTP API: they add and remove services
- * and checks, and report their states. Thread-safe.
- *
- * <p>It decides who may do what, and who gives way if there is no space. Invalid calls throw an
- * {@link IllegalArgumentException} with one line for the user.
+ * Handles the requests that applications send to {@link LocalServices} through the HTTP API: registering and deregistering services and checks, and reporting their status. Thread-safe.
+ * <p>This class authorizes each request and decides which registration is evicted when a limit is reached. Invalid calls throw an {@link IllegalArgumentException} with a one-line message for the user.
  */
 public final class Registrar {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /** The lock of all others. */
+  /**
+   * Also the lock that guards all other fields.
+   */
   private final LocalServices services;
 
   private final Registrations registrations;
@@ -54,22 +53,17 @@ public final class Registrar {
   }
 
   /**
-   * Adds a service of the API. It replaces the one with the same ID, and those that {@link
-   * Registrations} takes for an earlier start of the same application. Equal checks keep their
-   * states.
+   * Registers a service for a trusted API client. It replaces the service with the same ID, and any that {@link Registrations} identifies as an earlier start of the same application. Unchanged checks keep their state.
    */
   public void register(LocalService service) {
     register(service, Owner.TRUSTED);
   }
 
   /**
-   * Adds a service of the API.
-   *
-   * @param by who does so. Without a token, every local user can: then its tags and metadata are
-   *     not signed, and its checks do not take out of use what others announce at the same place
-   * @throws NotAllowedException if it would replace one of another user
-   * @throws io.github.serfhandler.files.StoreException if it would be lost with this process; then
-   *     nothing has changed, unless only the states of its TTL checks could not be saved
+   * Registers a service for an API client.
+   * @param by the client. Any local user can register without a token, so the tags and metadata of such a service are not signed, and its checks cannot take another owner's instance at the same endpoint out of rotation
+   * @throws NotAllowedException if the service would replace one of another user
+   * @throws io.github.serfhandler.files.StoreException if the registration cannot be saved; nothing has changed then, unless only the states of its TTL checks could not be saved
    */
   public void register(LocalService service, Owner by) {
     synchronized (services) {
@@ -127,7 +121,9 @@ public final class Registrar {
     }
   }
 
-  /** Applications that crash may leave a registration each time, at another port. */
+  /**
+   * Evicts one registration when the number of services is at its limit. An application that keeps crashing may leave a registration at a new port each time.
+   */
   private void makePlace(LocalService added, Owner by) {
     Optional<ServiceState> failed = announcer.report().longestFailed(by);
     Optional<Registration> newest = registrations.newestOfMost(by);
@@ -145,7 +141,9 @@ public final class Registrar {
     giveWay(id, added, reason);
   }
 
-  /** No local user can fill the memory for registrations with long ones. */
+  /**
+   * Evicts registrations until the new one fits the total size limit, so that no local user can use up the space with large registrations.
+   */
   private void makeSpace(LocalService added, Owner by) {
     Optional<Registration> leaving = registrations.givingSpaceTo(added, by);
     while (leaving.isPresent()) {
@@ -166,8 +164,7 @@ public final class Registrar {
   }
 
   /**
-   * Returns the products to which this node belongs, whatever applications have registered without
-   * a token; empty while nobody knows, as no Serf agent has answered yet.
+   * Returns the products of this node, ignoring those of registrations without a token. Returns empty if they are unknown because the Serf agent has not responded yet.
    */
   public Optional<Set<String>> ownProducts() {
     synchronized (services) {
@@ -176,8 +173,7 @@ public final class Registrar {
   }
 
   /**
-   * Removes what was registered for other products before those of the node were known. Needs the
-   * lock.
+   * Removes services that were registered for foreign products before the node's products were known. The caller must hold the lock.
    */
   void verify() {
     Set<String> products = ownProducts().orElse(Set.of());
@@ -198,10 +194,8 @@ public final class Registrar {
   }
 
   /**
-   * Forgets who has registered where applications cannot say it any more: they could not change
-   * their services.
-   *
-   * @param hasUsers whether there is a Unix socket
+   * Downgrades owners that can no longer authenticate because the Unix socket or the token was disabled. Otherwise their applications could not change their own services.
+   * @param hasUsers whether the API listens on a Unix socket
    * @param hasToken whether the API has a token
    */
   public void forgetOwners(boolean hasUsers, boolean hasToken) {
@@ -210,7 +204,9 @@ public final class Registrar {
     }
   }
 
-  /** Returns the host names that services have instead of an address, by ID. */
+  /**
+   * Returns the host names of the services that registered a name instead of an IP address, by service ID.
+   */
   public Map<String, String> hostNames() {
     synchronized (services) {
       Map<String, String> names = new TreeMap<>();
@@ -224,7 +220,9 @@ public final class Registrar {
     }
   }
 
-  /** Returns who has registered a service; {@link Owner#ANYBODY} if the ID is unknown. */
+  /**
+   * Returns the owner of a service; {@link Owner#ANYBODY} if the ID is unknown.
+   */
   public Owner ownerOf(String id) {
     synchronized (services) {
       Registration found = registrations.find(id);
@@ -233,10 +231,9 @@ public final class Registrar {
   }
 
   /**
-   * Takes the present address of a host name.
-   *
-   * @param address null if others reach the service at the address of the node
-   * @param isAllowed whether a service that was registered without a token may have its address
+   * Updates the address of a service after its host name was resolved.
+   * @param address the resolved address; null for the node's address
+   * @param isAllowed decides whether a service registered without a token may use the new address
    */
   public void move(
       String id, String host, @Nullable InetAddress address, Predicate<LocalService> isAllowed) {
@@ -262,18 +259,17 @@ public final class Registrar {
     }
   }
 
-  /** The same as {@link #deregister(String, Owner)} for who may change everything. */
+  /**
+   * Calls {@link #deregister(String, Owner)} as a trusted client.
+   */
   public boolean deregister(String id) {
     return deregister(id, Owner.TRUSTED);
   }
 
   /**
-   * Removes a service of the API with its checks, and ends a drain of exactly this port: otherwise
-   * the restarted application would stay out of use. Returns false if the service is unknown.
-   *
-   * @throws NotAllowedException if another user has registered it
-   * @throws io.github.serfhandler.files.StoreException if it is removed, but a restart of this
-   *     process would bring it back, as nothing can be written now
+   * Removes an API-registered service and its checks. A drain of exactly this port ends too, because the restarted application would otherwise stay out of rotation. Returns false if the service is unknown.
+   * @throws NotAllowedException if another user registered the service
+   * @throws io.github.serfhandler.files.StoreException if the service was removed but the change cannot be saved, so that a daemon restart would restore it
    */
   public boolean deregister(String id, Owner by) {
     synchronized (services) {
@@ -287,7 +283,9 @@ public final class Registrar {
     }
   }
 
-  /** The same if nobody waits for the result: what cannot be saved is saved later. */
+  /**
+   * Removes a service when no client is waiting for the result. A failed write is retried later. Returns false if the service is unknown.
+   */
   boolean remove(String id) {
     synchronized (services) {
       boolean isAnnounced = tags.announced(id).isPresent();
@@ -311,11 +309,10 @@ public final class Registrar {
   }
 
   /**
-   * Adds a check to a service of the API, or replaces the one with the same ID.
-   *
-   * @param serviceId empty for a check of the node, which takes all services out of use if it fails
-   * @param by who does so; a check of the node takes only services out of use that he may change
-   * @throws NotAllowedException if another user has registered the service
+   * Adds a check to an API-registered service, or replaces the check with the same ID.
+   * @param serviceId empty for a node check, whose failure takes all services out of rotation
+   * @param by the client; its node checks affect only services that it may change
+   * @throws NotAllowedException if another user registered the service
    */
   public void addCheck(String serviceId, CheckSpec check, Owner by) {
     synchronized (services) {
@@ -335,10 +332,9 @@ public final class Registrar {
   }
 
   /**
-   * Removes a check of the API.
-   *
-   * @return false if it is unknown
-   * @throws NotAllowedException if it belongs to another user
+   * Removes a check that was registered through the API.
+   * @return false if the check is unknown
+   * @throws NotAllowedException if the check belongs to another user
    */
   public boolean removeCheck(String checkId, Owner by) {
     synchronized (services) {
@@ -356,7 +352,9 @@ public final class Registrar {
     }
   }
 
-  /** From now on, {@link #report} is called for what services send. */
+  /**
+   * Signals that the API has started to pass status reports to {@link #report}, which restarts all TTLs.
+   */
   public void takeReports() {
     synchronized (services) {
       registrations.checks.takeReports();
@@ -365,9 +363,8 @@ public final class Registrar {
   }
 
   /**
-   * Takes the report of a service about itself, for a ttl check. It counts at once.
-   *
-   * @param output any text; one line of 500 characters is kept
+   * Applies a trusted status report for a ttl check. The status takes effect immediately.
+   * @param output any text; it is reduced to one line of at most 500 characters
    * @return false if the check is unknown
    */
   public boolean report(String checkId, HealthStatus status, String output) {
@@ -375,10 +372,9 @@ public final class Registrar {
   }
 
   /**
-   * The same from a client.
-   *
-   * @throws NotAllowedException if the check belongs to another user, or he reports for it
-   * @throws io.github.serfhandler.files.StoreException if the report applies, but cannot be saved
+   * Applies a status report for a ttl check on behalf of an API client.
+   * @throws NotAllowedException if the check belongs to another user, or another user reports for it
+   * @throws io.github.serfhandler.files.StoreException if the report applies but cannot be saved
    */
   public boolean report(String checkId, HealthStatus status, String output, Owner by) {
     synchronized (services) {

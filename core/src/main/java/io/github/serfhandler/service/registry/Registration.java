@@ -12,42 +12,54 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service of this node, with who has registered it and whether it works. Not thread-safe.
- *
- * <p>Without a token, any local user can have registered it, and can change it, unless somebody did
- * so over the Unix socket: then only the same user can.
+ * A local service together with its owner and the state of its checks. Not thread-safe.
+ * <p>Any local user can change a service that was registered without a token. If it was registered over the Unix socket, however, the only unprivileged user who can change it is the one who registered it.
  */
 final class Registration {
-  /** What is saved of it. */
+  /**
+   * The persistent part of this registration.
+   */
   final RegistrationFile.Entry entry;
 
-  /** As it was registered. */
+  /**
+   * The service as it was registered.
+   */
   final LocalService service;
 
   final ServiceChecks checks;
 
-  /** Whether it stands for the node itself. */
+  /**
+   * Whether this is a pseudo-service that holds node checks.
+   */
   final boolean isNode;
 
-  /** The same service in its product, if that is known. */
+  /**
+   * The service with its product filled in, if the product is known.
+   */
   private LocalService resolved;
 
   private String place;
   private @Nullable String text;
   private RecordUsage.@Nullable Size size;
 
-  /** The last result of {@link #metadata}, and its argument: each change needs all of a node. */
+  /**
+   * Cached result of {@link #metadata}, followed by its argument. Every change needs the metadata of all services of the node.
+   */
   private @Nullable InstanceMetadata metadata;
 
   private @Nullable InetAddress metadataAt;
 
-  /** Whether the tags still named an earlier service at its place when it registered. */
+  /**
+   * Whether the tags still listed a previous service at this endpoint when this one registered.
+   */
   boolean followsEnded;
 
   /** The state that its {@link SharedAddress} keeps until one of the IDs has a check result. */
   TagPlan.State earlierState = TagPlan.State.PENDING;
 
-  /** When the tags name a new service at the latest; null before that is planned. */
+  /**
+   * The latest time at which this new service is added to the tags; null until that is scheduled.
+   */
   @Nullable Long announcedFrom;
 
   Registration(RegistrationFile.Entry entry, LocalService resolved, ServiceChecks checks) {
@@ -59,7 +71,9 @@ final class Registration {
     this.place = resolved.toString();
   }
 
-  /** Returns the same service with other data in the file. */
+  /**
+   * Returns a copy with another persistent entry and the same checks.
+   */
   Registration with(RegistrationFile.Entry next, LocalService inProduct) {
     Registration copy = new Registration(next, inProduct, checks);
     copy.announcedFrom = announcedFrom;
@@ -70,7 +84,9 @@ final class Registration {
     return service.id();
   }
 
-  /** Takes the product of a service that was registered without one. */
+  /**
+   * Assigns the product to a service that was registered without one.
+   */
   void resolve(LocalService inProduct) {
     resolved = inProduct;
     place = inProduct.toString();
@@ -80,24 +96,32 @@ final class Registration {
     return resolved;
   }
 
-  /** Returns it as in the tag {@code svc}. */
+  /**
+   * Returns the service and its endpoint in the format of the tag {@code svc}.
+   */
   String place() {
     return place;
   }
 
-  /** Returns its name with the product, without a port. */
+  /**
+   * Returns the product and service name, without a port.
+   */
   String name() {
     return ServiceTags.withoutPort(place);
   }
 
-  /** Returns its text in the file, which may be long. */
+  /**
+   * Returns the serialized form for the registration file. It may be large and is cached.
+   */
   String text() {
     String known = text == null ? RegistrationFile.text(entry) : text;
     text = known;
     return known;
   }
 
-  /** Returns the bytes that it needs in the record of this node. */
+  /**
+   * Returns the bytes that this registration needs in the node's service record.
+   */
   RecordUsage.Size size() {
     RecordUsage.Size known = size == null ? RecordUsage.Size.of(service) : size;
     size = known;
@@ -109,8 +133,7 @@ final class Registration {
   }
 
   /**
-   * Returns what other nodes may know of it beyond place and state.
-   *
+   * Returns the metadata that may be replicated to other nodes in addition to the endpoint and state.
    * @param node the address of this node; null while it is unknown
    */
   InstanceMetadata metadata(@Nullable InetAddress node) {
@@ -136,7 +159,9 @@ final class Registration {
     return entry.owner();
   }
 
-  /** Returns whether its host name has no address yet, so that it is at no place. */
+  /**
+   * Returns whether the host name has not been resolved yet, so that the service has no endpoint.
+   */
   boolean isUnresolved() {
     return service.details().isUnresolved();
   }
@@ -145,20 +170,22 @@ final class Registration {
     return !owner().isTrusted();
   }
 
-  /** Returns whether any local user can have registered it, and can change it. */
+  /**
+   * Returns whether the service was registered anonymously, so that any local user can change it.
+   */
   boolean isOpen() {
     return owner().equals(Owner.ANYBODY);
   }
 
-  /** Returns whether this user has registered it over the Unix socket. */
+  /**
+   * Returns whether the given user registered the service over the Unix socket.
+   */
   boolean isOf(String user) {
     return !user.isEmpty() && owner().user().equals(user);
   }
 
   /**
-   * Returns whether other nodes would take another service out of use with this one: that at the
-   * same port, or at any if this one has none, and at the same address, unless one of both has
-   * none.
+   * Returns whether marking this service as down would also take the other instance out of rotation. That is the case if product and name are equal, the ports are equal or this service has no port, and the addresses are equal or either one is missing.
    */
   boolean isAtPlaceOf(ServiceRegistration other) {
     ServiceRegistration own = inCatalog();

@@ -27,13 +27,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The text of {@code registrations.json}, the file with the services of the HTTP API. Stateless.
- *
- * <p>Earlier versions read the members beside {@link #ALL}, and must lose no service after a
- * downgrade: one entry that they reject costs them all. They know neither headers nor grpc checks;
- * such a check connects to the port there. A kind of check that they do not know at all is in a
- * member that they do not read, so its service goes on without it. The checks of the node are in a
- * file of their own.
+ * The format of {@code registrations.json}, which stores the services registered through the HTTP API. Stateless.
+ * <p>Older releases read the fields other than {@link #ALL}. They must not lose services after a downgrade, and a single entry that they reject would make them discard the whole file. They support neither headers nor grpc checks, so such a check is written for them as a tcp check of the same port. A kind of check that they do not know is stored in a field that they ignore, so the service continues without that check. Node checks are in a separate file.
  */
 final class RegistrationFile {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -45,29 +40,38 @@ final class RegistrationFile {
   private static final String UNVERIFIED = "Unverified";
   private static final String UNRESOLVED = "Unresolved";
 
-  /** The checks that follow other services. Earlier versions reject a registration with them. */
+  /**
+   * The field for alias checks. Older releases reject a registration that has them among its regular checks.
+   */
   private static final String ALIASES = "Aliases";
 
-  /** The checks of all kinds that are newer than the aliases. */
+  /**
+   * The field for all kinds of check that were introduced after alias checks.
+   */
   private static final String NEWER = "NewerChecks";
 
-  /** What the member {@code Checks} can have. A new kind never belongs here. */
+  /**
+   * The kinds of check allowed in the field {@code Checks}. Never add a new kind here.
+   */
   private static final Set<CheckKind> EARLIER_KINDS =
       Set.of(CheckKind.HTTP, CheckKind.TCP, CheckKind.GRPC, CheckKind.TTL);
 
-  /** The whole registration, if the other members are not enough. */
+  /**
+   * The field for the complete registration, written if the backward-compatible fields cannot represent it.
+   */
   private static final String ALL = "Registration";
 
-  /** The longest tag or metadata entry of earlier versions. */
+  /**
+   * Maximum length of a tag or metadata entry in older releases.
+   */
   private static final int MAX_ENTRY = 512;
 
   /** The longest interval that earlier versions accept. */
   private static final Duration MAX_INTERVAL = Duration.ofDays(1);
 
   /**
-   * A service and who has registered it. Immutable.
-   *
-   * @param isUnverified whether that was before the products of the node were known
+   * A service and its owner. Immutable.
+   * @param isUnverified whether the service was registered before the node's products were known
    */
   record Entry(LocalService service, Owner owner, boolean isUnverified) {
     Entry(LocalService service, Owner owner) {
@@ -100,7 +104,7 @@ final class RegistrationFile {
       for (JsonValue check : json.member(member).orElse(JsonArray.EMPTY).asArray()) {
         try {
           checks.add(new RegistrationBody(check.asObject()).check("", ""));
-        } catch (IllegalArgumentException e) { // A kind of a later version.
+        } catch (IllegalArgumentException e) { // The check is of a kind from a newer release.
           LOG.log(
               Level.WARNING,
               Incident.loss(
@@ -136,7 +140,8 @@ final class RegistrationFile {
         entry = entry.with(member, checks(byMember.get(member)));
       }
     }
-    if (service.isNode()) { // Earlier versions know one ID, and read the first entry.
+    // Older releases know only one ID for node checks, and read the first entry.
+    if (service.isNode()) {
       return entry.with("ID", JsonValue.of(LocalService.NODE));
     }
     JsonObject.Builder meta = JsonObject.builder();
@@ -162,7 +167,9 @@ final class RegistrationFile {
     return read(known).equals(one) ? known : known.with(ALL, all);
   }
 
-  /** Returns the member of an entry that has a check. */
+  /**
+   * Returns the JSON field in which a check is stored.
+   */
   private static String member(CheckSpec check) {
     return EARLIER_KINDS.contains(check.kind())
         ? CHECKS
@@ -175,7 +182,9 @@ final class RegistrationFile {
     return JsonArray.of(all);
   }
 
-  /** Returns the nearest check that earlier versions know, with its durations in nanoseconds. */
+  /**
+   * Returns the closest equivalent of a check that older releases support, with durations in nanoseconds.
+   */
   private static JsonObject earlier(CheckSpec check) {
     CheckOptions.Request request = check.options().request();
     String target = check.target().isEmpty() ? "" : HttpCheck.escaped(check.target().get(0));

@@ -35,43 +35,38 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The services of this node by their IDs, from the settings and from the HTTP API, whose ones are
- * kept in a file, with the states of their checks. Not thread-safe.
- *
- * <p>Registrations with different IDs may share a name, port and address; see {@link
- * SharedAddress}. Some applications choose a new ID at each start, so a new ID replaces an older
- * one at the same address if both have the same tags and checks. Workers without a port are the
- * same if they share a check ID. Two owners share an address only if exactly one has the tag {@code
- * udp}.
- *
- * <p>A configured service hides a registration of the API at the same address, whose application
- * can still register and report. The exception is a trusted registration that adds a tag to
- * definitions with IDs of their own.
- *
- * <p>Two containers of a service may have a check with the same ID. Both are checked, and who names
- * the ID means the newest one of each service: the older one may have crashed.
- *
- * <p>A service without a product belongs to the first one of the node, and stays there while the
- * node has that product, also if another one becomes the first.
+ * This node's services by ID, with the states of their checks. They come from the settings and from the HTTP API; the latter are persisted in a file. Not thread-safe.
+ * <p>Registrations with different IDs may share a name, port and address; see {@link SharedAddress}. Some applications choose a new ID at each start, so a new ID replaces an older one at the same address if both have the same tags and checks. Workers without a port are the same if they share a check ID. Two owners share an address only if exactly one has the tag {@code udp}.
+ * <p>A configured service hides an API registration at the same address, although the application can still register and report. The exception is a trusted registration that adds a tag to definitions with explicit IDs.
+ * <p>Two containers of a service may have checks with the same ID. Both checks run, but a request that names the ID refers to the newest registration of each service, because the older container may have crashed.
+ * <p>A service without a product belongs to the node's first product. It stays in that product as long as the node has it, even if another product becomes the first.
  */
 final class Registrations {
-  /** The file with the services of the API, in {@link StateFile#FOLDER}. */
+  /**
+   * The file in {@link StateFile#FOLDER} that stores the services registered through the API.
+   */
   static final String FILE = "registrations.json";
 
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
   private static final int MAX_SERVICES = 1000;
   private static final int NEARLY_FULL = 900;
 
-  /** More names than a node can have. */
+  /**
+   * Size at which {@link #homes} is pruned; a node cannot have more service names than this.
+   */
   private static final int MAX_HOMES = 1000;
 
-  /** The longest text, in characters; several copies of it fit into the memory of a small node. */
+  /**
+   * Maximum total size of the saved registrations, in characters. Several copies of that much text fit into the memory of a small node.
+   */
   private static final int MAX_LENGTH = 4 * 1024 * 1024;
 
   /** Registrations may contain secrets in URLs. */
   private static final FileAccess PRIVATE = FileAccess.mode(0600);
 
-  /** Replaced as a whole when a service registers, after the file was written. */
+  /**
+   * The services by ID. A registration replaces the whole map, after the file has been written.
+   */
   private Map<String, Registration> services = new LinkedHashMap<>();
 
   /** The states of the checks. */
@@ -83,12 +78,16 @@ final class Registrations {
   private List<String> products = List.of();
   private boolean isSigning;
 
-  /** The products of services that were registered without one, by their names. */
+  /**
+   * The product assigned to each service that was registered without one, by service name.
+   */
   private final Map<String, String> homes = new HashMap<>();
 
   private @Nullable StateFile file;
 
-  /** Earlier versions would take the checks of the node for a service. */
+  /**
+   * Node checks have their own file because older releases would mistake them for a service.
+   */
   private @Nullable StateFile nodeFile;
 
   Registrations(Clock clock, LongSupplier nanoTime) {
@@ -96,7 +95,9 @@ final class Registrations {
     this.reports = new SavedReports(this, clock, nanoTime);
   }
 
-  /** Adds what an earlier process has kept in a directory, and keeps changes there from now on. */
+  /**
+   * Loads the registrations that a previous process saved in a directory, and saves future changes there.
+   */
   void open(FileStore store, Path confDir) {
     boolean isFirst = file == null;
     StateFile ofServices = new StateFile(store, confDir, FILE, PRIVATE, LOG);
@@ -107,12 +108,15 @@ final class Registrations {
       ofServices.read(JsonArray.EMPTY, JsonValue::asArray).forEach(this::restore);
       ofNode.read(JsonArray.EMPTY, JsonValue::asArray).forEach(this::restore);
     } else {
-      save(StateFile::write); // It has moved with this process; what it finds is older.
+      // This process has switched directories, so its state is newer than the files.
+      save(StateFile::write);
     }
     reports.open(store, confDir);
   }
 
-  /** Writes again what could not be written. */
+  /**
+   * Retries failed writes.
+   */
   void retry() {
     if (file != null && nodeFile != null) {
       file.retry();
@@ -140,19 +144,16 @@ final class Registrations {
   }
 
   /**
-   * Fails if the file does not have the present services, so that a restart would bring back what
-   * was removed.
-   *
-   * @throws StoreException if it cannot be written
+   * Ensures that the file holds the current services, so that a restart cannot restore a removed one.
+   * @throws StoreException if the file cannot be written
    */
   void requireSaved() {
     save(StateFile::keep);
   }
 
   /**
-   * Takes the products of the node; the first one is that of new services without a product.
-   *
-   * @param announced the services that the node has announced before, as in the tag {@code svc}
+   * Sets the node's products. The first one is the default for new services without a product.
+   * @param announced the services that the node has announced before, in the format of the tag {@code svc}
    */
   void setProducts(List<String> names, Set<String> announced) {
     boolean isNew = !products.isEmpty() && !products.get(0).equals(names.get(0));
@@ -216,19 +217,25 @@ final class Registrations {
     return products.contains(home) ? home : products.get(0);
   }
 
-  /** Returns an entry as in the tag {@code svc}, or of a drain, with its product if known. */
+  /**
+   * Adds the product, if it is known, to an entry of the tag {@code svc} or to a drain entry.
+   */
   String full(String entry) {
     boolean isFull =
         entry.indexOf('/') >= 0 || entry.startsWith(LocalServices.ALL) || Drains.isOfId(entry);
     return isFull || products.isEmpty() ? entry : home(entry) + "/" + entry;
   }
 
-  /** Returns all that have checks: the services, and the node itself if it has some. */
+  /**
+   * Returns all registrations, including the pseudo-services for node checks.
+   */
   List<Registration> checked() {
     return List.copyOf(services.values());
   }
 
-  /** Returns the entries with the checks of the node itself. */
+  /**
+   * Returns the pseudo-services that hold the node checks.
+   */
   List<Registration> nodes() {
     return services.values().stream().filter(one -> one.isNode).toList();
   }
@@ -238,7 +245,9 @@ final class Registrations {
     return services.values().stream().filter(one -> !one.isNode).toList();
   }
 
-  /** Returns the services that count: without those that the settings replace. */
+  /**
+   * Returns the effective services, which are those that no configured service hides.
+   */
   List<Registration> counted() {
     return counted(services.values());
   }
@@ -293,9 +302,7 @@ final class Registrations {
   }
 
   /**
-   * Returns the services that are at the place of another one which their owner may not change, as
-   * the same port for UDP. Others see one instance there, and what it is says that owner alone; of
-   * two local users, the first.
+   * Returns the services that share an endpoint with a service that their owner may not change, for example by using the same port for UDP. Other nodes see one instance at that endpoint, and only the more privileged owner describes it. Between two local users, the first to register does.
    */
   Set<Registration> guests() {
     Map<String, Owner> hosts = new HashMap<>();
@@ -308,14 +315,18 @@ final class Registrations {
         .collect(Collectors.toSet());
   }
 
-  /** Returns the service of the settings that replaces one, or else that one itself. */
+  /**
+   * Returns the configured service that hides a registration, or else the registration itself.
+   */
   Registration counting(Registration one) {
     List<Registration> configured =
         at(one.place()).stream().filter(other -> other.service.configured()).toList();
     return isHidden(one, configured) ? configured.get(0) : one;
   }
 
-  /** Returns the services whose checks do not count, since the settings name them without any. */
+  /**
+   * Returns the services whose checks are ignored because the settings define the same service without checks.
+   */
   List<String> withoutTheirChecks() {
     Set<String> unchecked =
         services.values().stream()
@@ -335,9 +346,8 @@ final class Registrations {
   }
 
   /**
-   * Requires that somebody may change all that a service would replace.
-   *
-   * @throws NotAllowedException if not
+   * Requires that a client may change every registration that a service would replace.
+   * @throws NotAllowedException if the client may not
    */
   void requireMayRegister(LocalService service, Owner by) {
     for (Registration old : replacedBy(service, by)) {
@@ -345,7 +355,9 @@ final class Registrations {
     }
   }
 
-  /** Requires that somebody may change a service; the ID is what he has called it. */
+  /**
+   * Requires that a client may change a service. The error message quotes the ID that the client used.
+   */
   static void requireMayChange(Registration service, String id, Owner by) {
     if (!service.service.configured() && !by.mayChange(service.owner())) {
       throw new NotAllowedException(
@@ -367,7 +379,9 @@ final class Registrations {
         });
   }
 
-  /** Notes that all services may have the products that they have. */
+  /**
+   * Marks the products of all services as verified.
+   */
   void setVerified() {
     if (services.values().stream().anyMatch(one -> one.entry.isUnverified())) {
       services.replaceAll(
@@ -376,7 +390,9 @@ final class Registrations {
     }
   }
 
-  /** Replaces a service by the same one at another address. */
+  /**
+   * Replaces a registration with a copy at another address.
+   */
   Registration move(Registration one, LocalService moved) {
     Registration next =
         one.with(new Entry(moved, one.owner(), one.entry.isUnverified()), resolved(moved));
@@ -386,11 +402,8 @@ final class Registrations {
   }
 
   /**
-   * Returns the services whose check a client means by an ID: the newest one of each name. If the
-   * user has registered some over the Unix socket, no other ones: somebody else may have chosen the
-   * same ID on purpose.
-   *
-   * @throws NotAllowedException if only others have such a check
+   * Returns the services to which a client's check ID refers: the newest one of each name. If the user has registered matching services over the Unix socket, only those are considered, because another user may have chosen the same check ID on purpose.
+   * @throws NotAllowedException if all checks with this ID belong to other users
    */
   List<Registration> withCheck(String checkId, Owner by) {
     List<Registration> found =
@@ -410,9 +423,8 @@ final class Registrations {
   }
 
   /**
-   * Replaces the services of the settings. Equal ones keep their states.
-   *
-   * @return the old places of those that have moved to another port, as in the tag {@code svc}
+   * Replaces the services defined in the settings. Unchanged services keep their state.
+   * @return the old endpoints of the services that have moved to another port, in the format of the tag {@code svc}
    */
   List<String> configure(List<LocalService> configured) {
     List<Registration> before = checked().stream().filter(one -> one.service.configured()).toList();
@@ -451,12 +463,11 @@ final class Registrations {
   }
 
   /**
-   * Adds a service of the API.
-   *
-   * @param by the sender, which owns the registration whoever owned the one that it replaces
-   * @param isUnverified whether the products of the node are not known yet
-   * @throws IllegalArgumentException if there are too many, or it comes from the settings
-   * @throws StoreException if it would be lost with this process; then nothing has changed
+   * Adds a service registered through the API.
+   * @param by the client, which becomes the owner regardless of who owned the replaced registration
+   * @param isUnverified whether the node's products are not known yet
+   * @throws IllegalArgumentException if there are too many services, or the ID belongs to a configured service
+   * @throws StoreException if the registration cannot be saved; nothing has changed then
    */
   Registration register(LocalService service, Owner by, boolean isUnverified) {
     requireChangeable(service.id(), "change");
@@ -486,7 +497,9 @@ final class Registrations {
     return added;
   }
 
-  /** Requires that the next services are not too long, or no longer than the present ones. */
+  /**
+   * Requires that the new set of services is within the size limit, or no larger than the current set.
+   */
   private void requireSpace(Map<String, Registration> next) {
     if (isTooLong(length(next.values()))) {
       throw new IllegalArgumentException(
@@ -499,11 +512,13 @@ final class Registrations {
     return next > MAX_LENGTH && next > length(services.values());
   }
 
-  /** Returns a service that has to leave since all would be too long with one that registers. */
+  /**
+   * Returns the next service to evict if a new registration would exceed the total size limit.
+   */
   Optional<Registration> givingSpaceTo(LocalService service, Owner by) {
     long present = length(services.values());
     if (present < MAX_LENGTH / 2) {
-      return Optional.empty(); // Nearly always, and faster.
+      return Optional.empty(); // Fast path for the usual case.
     }
     long added =
         RegistrationFile.text(new Entry(service, by)).length() - length(replacedBy(service, by));
@@ -541,9 +556,8 @@ final class Registrations {
   }
 
   /**
-   * Returns whether a service can stay beside a registration with another ID at its address.
-   *
-   * @param isUpdate whether its own ID is registered there already, so that it is no restart
+   * Returns whether a service can coexist with a registration that has another ID and the same address.
+   * @param isUpdate whether the service's own ID is already registered there, so that this is not a restart
    */
   private static boolean canShare(
       Registration other, LocalService service, Owner by, boolean isUpdate) {
@@ -561,7 +575,9 @@ final class Registrations {
     return service.details().isUnresolved() ? service.details().address() : "";
   }
 
-  /** Returns whether another service must leave before this one can register. */
+  /**
+   * Returns whether another service must be evicted before this one can register.
+   */
   boolean isFullFor(LocalService service, Owner by) {
     return all().size() >= MAX_SERVICES && !service.isNode() && replacedBy(service, by).isEmpty();
   }
@@ -585,14 +601,15 @@ final class Registrations {
   }
 
   /**
-   * Returns the newest service of the local user who has registered the most, if somebody has
-   * fewer: nobody can take all places. The settings and who has the token come first.
+   * Returns the newest service of the local user with the most registrations, if the client would still have fewer than that user. This keeps one user from taking all slots. The settings and token holders always take precedence.
    */
   Optional<Registration> newestOfMost(Owner by) {
     return newestOfMost(all(), by, List::size, 1);
   }
 
-  /** The same for any amount, of which the sender wants to add some. */
+  /**
+   * Returns the newest service of the local user with the largest usage, as measured by {@code amount}, if the client's usage including {@code added} would still be smaller.
+   */
   static Optional<Registration> newestOfMost(
       List<Registration> all, Owner by, ToLongFunction<List<Registration>> amount, long added) {
     Map<Owner, List<Registration>> shares =
@@ -616,7 +633,9 @@ final class Registrations {
     }
   }
 
-  /** Removes a service of the API, and returns it; null if the ID is unknown. */
+  /**
+   * Removes an API-registered service and returns it; null if the ID is unknown.
+   */
   @Nullable Registration remove(String id) {
     requireChangeable(id, "remove");
     Registration removed = services.remove(id);
@@ -627,7 +646,9 @@ final class Registrations {
     return removed;
   }
 
-  /** Adds a service of the file. One that is not valid costs no other one. */
+  /**
+   * Restores a saved registration. An invalid one is skipped without affecting the others.
+   */
   private void restore(JsonValue saved) {
     try {
       Entry entry = RegistrationFile.read(saved.asObject());

@@ -53,10 +53,14 @@ final class SavedReports {
 
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /** How much older than the last report the modification time of a file can be. */
+  /**
+   * Maximum time by which the modification time of a file can lag behind the last report.
+   */
   private static final Duration PRECISION = Duration.ofSeconds(1);
 
-  /** The output of a check can contain secrets. */
+  /**
+   * The files are private because check output can contain secrets.
+   */
   private static final FileAccess PRIVATE = FileAccess.mode(0600);
 
   private static final String CHECKS = "checks";
@@ -192,7 +196,9 @@ final class SavedReports {
     }
   }
 
-  /** Writes again what could not be written. */
+  /**
+   * Retries failed writes.
+   */
   void retry() {
     for (String id : List.copyOf(failures.keySet())) {
       Registration service = registrations.find(id);
@@ -285,7 +291,9 @@ final class SavedReports {
     return directory().resolve(name(id));
   }
 
-  /** An ID can contain any visible characters, so it cannot be a file name. */
+  /**
+   * Returns the file name for a service ID. It is a hash because an ID may contain any printable characters.
+   */
   private static String name(String id) {
     return HexFormat.of().formatHex(Sha256.of(id.getBytes(UTF_8))) + ".json";
   }

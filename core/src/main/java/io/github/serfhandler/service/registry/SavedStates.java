@@ -13,13 +13,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What an earlier process knew of services and checks, from its {@link ServiceStatusFile status
- * file}. Not changed after it was read.
- *
- * @param times since when services and checks had their status, by {@link #key}
- * @param results those of the checks, by the ID of their service and their own
- * @param stopped when that process ended; long ago if it was killed
- * @param isOfEarlierBoot whether the machine, and so each service, has started again since
+ * The states of services and checks that the previous process left in its {@link ServiceStatusFile status file}. Not modified after it is read.
+ * @param times when each service and check entered its status, by {@link #key}
+ * @param results the check results by service ID and then by check ID
+ * @param stopped when that process stopped; the epoch if it was killed
+ * @param isOfEarlierBoot whether the machine has rebooted since, so that every service has restarted
  */
 record SavedStates(
     Map<String, Instant> times,
@@ -67,7 +65,7 @@ record SavedStates(
 
   private static void addTime(Map<String, Instant> times, JsonValue state) {
     String since = state.required("since").asText();
-    if (!since.isEmpty()) { // A drained service without checks has none.
+    if (!since.isEmpty()) { // A drained service without checks has no timestamp.
       String key = key(state.required("id").asText(), state.required("status").asText());
       times.put(key, Instant.parse(since));
     }
@@ -77,12 +75,16 @@ record SavedStates(
     return status + " " + id;
   }
 
-  /** The file does not say who has registered a check of the node. */
+  /**
+   * Maps all node pseudo-services to one ID, because the file does not record the owner of a node check.
+   */
   private static String place(String serviceId) {
     return LocalService.isNode(serviceId) ? LocalService.NODE : serviceId;
   }
 
-  /** Returns the results of a service's checks, or of all those of the node, by their IDs. */
+  /**
+   * Returns the results of a service's checks, or of all node checks, by check ID.
+   */
   Map<String, CheckResult> of(String serviceId) {
     return results.getOrDefault(place(serviceId), Map.of());
   }

@@ -40,49 +40,55 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the checks of the {@link LocalServices} when they are due, and announces their states in the
- * tags of the Serf agent. Thread-safe.
- *
- * <p>One thread runs the checks by a {@link CheckRunner}, and one sets the tags. They exist from
- * the first snapshot on in which there is something to do.
+ * Runs the checks of the {@link LocalServices} when they are due, and announces the services' states in the tags of the Serf agent. Thread-safe.
+ * <p>One thread runs the checks with a {@link CheckRunner}, and another sets the tags. Both threads start once a snapshot has arrived and there is work to do.
  */
 public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   /** The name of the status file in {@link StateFile#FOLDER}. */
   public static final String STATUS_FILE = "checks.json";
 
-  /** The same with the values in the answers of applications, for root; only if there are some. */
+  /**
+   * The name of the status file with unmasked check output, which only the daemon's user and root can read. It exists only while some output is masked.
+   */
   public static final String PRIVATE_STATUS_FILE = "checks-private.json";
 
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /** The mean time between two changes of the tags, since each one is sent to all nodes. */
+  /**
+   * Minimum average interval between tag updates, because each update is gossiped to all nodes.
+   */
   private static final long CHANGE_NANOS = Duration.ofSeconds(5).toNanos();
 
-  /** How many changes may follow each other at once: applications often start together. */
+  /**
+   * Number of tag updates allowed without delay, because applications often start together.
+   */
   private static final int BURST = 3;
 
-  /** How long the next snapshot needs to show a change. */
+  /**
+   * Time until a tag update shows up in the next snapshot.
+   */
   private static final long READ_NANOS = Duration.ofMillis(300).toNanos();
 
   /**
-   * The least time before a change for which clients wait: the tags have lost services that work,
-   * or show one that is out of use. Each service is announced before, so that these changes are at
-   * most as many as the others.
+   * Minimum interval before an urgent tag update, which restores lost healthy services or takes an instance out of rotation. Each service has to be announced first, so there are no more urgent updates than regular ones.
    */
   private static final long URGENT_NANOS = Duration.ofSeconds(1).toNanos();
 
   /**
-   * How long the first change after a start waits for the first results of services that were
-   * announced before. One after the other, each would wait for {@link #CHANGE_NANOS}.
+   * How long the first tag update after startup waits for the first check results of previously announced services. Announced one at a time, each service would wait for {@link #CHANGE_NANOS}.
    */
   private static final long START_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /** With so many services, a plan of the tags takes milliseconds. */
+  /**
+   * Number of services from which computing a tag plan takes milliseconds, so that planning is throttled.
+   */
   private static final int MANY = 100;
 
   private static final long PLAN_NANOS_PER_SERVICE = Duration.ofNanos(500_000).toNanos();
 
-  /** How long tags and status file leave the processor to a change that is told directly. */
+  /**
+   * Delay before updating the Serf tags and status file, so that direct messages about the same change go out first.
+   */
   private static final long TOLD_NANOS = Duration.ofMillis(25).toNanos();
 
   private static final long STATUS_NANOS = Duration.ofSeconds(1).toNanos();
@@ -95,7 +101,9 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   private final WorkerThread checker = new WorkerThread();
   private final WorkerThread announcer = new WorkerThread();
 
-  /** The checks that run. */
+  /**
+   * The checks that are currently running.
+   */
   private final Set<CheckTracker> running = ConcurrentHashMap.newKeySet();
 
   private volatile boolean agentAnswers;
@@ -106,12 +114,14 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   /** The tags of the last snapshot; null before the first. */
   private volatile @Nullable ServiceTags present;
 
-  /** Where others reach this node; null while it is unknown. */
+  /**
+   * The advertised address of this node; null while it is unknown.
+   */
   private volatile @Nullable InetAddress address;
 
   private final long begin;
 
-  // Of the thread that sets the tags.
+  // The following fields are confined to the thread that sets the tags.
   private final Backoff retries = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(5));
   private final RateLimiter changes;
   private long nextUrgent;
@@ -121,9 +131,8 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   private boolean hasYielded;
 
   /**
-   * Creates a monitor that waits for the first snapshot.
-   *
-   * @param client the local agent, whose tags are set
+   * Creates a monitor, which stays idle until the first snapshot.
+   * @param client the client of the local Serf agent, whose tags are set
    */
   public ServiceMonitor(
       LocalServices services, SerfClient client, FileStore store, Path confDir, long now) {
@@ -175,7 +184,9 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     announcer.signal();
   }
 
-  /** Starts what is due, and continues what runs; returns 0 to go on at once. */
+  /**
+   * Starts the due checks and advances the running ones. Returns the nanoseconds until the next call, normally 0.
+   */
   private long check() {
     for (CheckTracker check : services.start()) {
       running.add(check);
@@ -194,7 +205,9 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     return 0;
   }
 
-  /** Takes a result, unless this monitor was closed: another one runs the check again. */
+  /**
+   * Applies a result, unless this monitor was closed. In that case the next monitor reruns the check.
+   */
   private void finish(CheckTracker check, CheckResult result) {
     if (running.remove(check)) {
       services.finish(check, result);
@@ -211,7 +224,8 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     boolean isTold = services.hasNews();
     int size = services.size();
     if (isTold && size < MANY) {
-      nextStatus = now; // The reason is in the file before a command can have started.
+      // Write the reason to the status file before a command can start and read it.
+      nextStatus = now;
     }
     if (isTold && !hasYielded && nextPlan - now < TOLD_NANOS) {
       hasYielded = true;
@@ -235,7 +249,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     }
     boolean isChanging = !isCurrent && wait <= 0;
     if (isChanging) {
-      nextStatus = now; // Who sees the new tags finds their reason in the file.
+      nextStatus = now; // Anyone who sees the new tags must find the reason in the status file.
     }
     long next = writeStatus(now);
     if (!isChanging) {
@@ -251,7 +265,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       retries.reset();
       failure = "";
     } catch (SerfInterruptedException e) {
-      throw new InterruptedException("closed"); // The next process announces them.
+      throw new InterruptedException("closed"); // The next process announces the services.
     } catch (SerfException | IOException e) {
       LOG.log(
           retries.isReset() ? Level.WARNING : Level.DEBUG,
@@ -277,7 +291,9 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     return WorkerThread.NEVER;
   }
 
-  /** Returns which services other nodes do not see, and which checks cannot run. */
+  /**
+   * Returns the current problems, such as services that other nodes do not see and checks that cannot run.
+   */
   public List<Problem> problems() {
     List<Problem> found = new ArrayList<>();
     String missing = services.problem();
@@ -352,7 +368,9 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     return found;
   }
 
-  /** Adds the number of checks by their status. */
+  /**
+   * Reports the number of checks by status as metrics.
+   */
   public void collect(MetricSink sink) {
     Map<HealthStatus, Integer> numbers = new EnumMap<>(HealthStatus.class);
     int problems = 0;
@@ -375,8 +393,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Ends the threads, and the programs of checks that run. The tags stay. Another monitor can run
-   * all checks again, also those that hang here.
+   * Stops the threads and any running check programs, and leaves the tags unchanged. A new monitor can then rerun all checks, including those that hang here.
    */
   @Override
   public void close() {

@@ -8,14 +8,12 @@ import io.github.serfhandler.service.definition.LocalService;
 import java.time.Instant;
 
 /**
- * The state of a service of this node. Immutable.
- *
- * @param service with its product, if that is known
+ * A snapshot of the state of a local service. Immutable.
+ * @param service the service, with its product if that is known
  * @param status the worst status of its checks
- * @param unmaskedReason why it is unhealthy or out of rotation; otherwise empty. Only for
- *     privileged readers, see {@link CheckSecrets}
- * @param since when it got this status, or was drained
- * @param drained whether it is taken out of service by hand, whatever its checks say
+ * @param unmaskedReason why the service is unhealthy or out of rotation; otherwise empty. Only for privileged readers, see {@link CheckSecrets}
+ * @param since when the service entered this status or was drained
+ * @param drained whether the service is drained, which overrides its checks
  */
 public record ServiceState(
     LocalService service,

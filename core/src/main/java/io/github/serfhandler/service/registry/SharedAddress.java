@@ -115,7 +115,9 @@ record SharedAddress(
         .orElse(Instant.MAX);
   }
 
-  /** Returns whether both run the same probes, so that the order of their failures is chance. */
+  /**
+   * Returns whether both services run the same probes, so that the order in which they fail is arbitrary.
+   */
   private static boolean failsTogether(LocalService one, LocalService other) {
     return one.hasSameChecks(other)
         && one.checks().stream().allMatch(check -> check.runs() && !check.options().separate());

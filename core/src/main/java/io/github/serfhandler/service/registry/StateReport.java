@@ -26,16 +26,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The words for the services of this node: the state of each one, and why it is out of use. It
- * explains what {@link Announcer} decides. Made anew for each question, and used under the lock of
- * {@link LocalServices}.
- *
- * <p>A service that is drained shows that first. Then come a failed check of the node, the worst of
- * its own checks, and what keeps a working service from being announced.
- *
- * @param nodes the entries with the checks of the node itself
- * @param missing the services for which the tags have no space
- * @param now the time, as of {@link System#nanoTime}
+ * Describes the state of each local service and why it is out of rotation, which explains the decisions of {@link Announcer}. Created for each request, and used under the lock of {@link LocalServices}.
+ * <p>The reason is chosen in this order: a drain, a failed node check, the worst of the service's own checks, and whatever keeps a healthy service from being announced.
+ * @param nodes the pseudo-services that hold the node checks
+ * @param missing the services that do not fit into the tags
+ * @param now the current {@link System#nanoTime} value
  */
 record StateReport(
     Registrations registrations,
@@ -44,13 +39,14 @@ record StateReport(
     AnnouncedTags tags,
     Set<String> missing,
     long now) {
-  /** There is no space in an answer for all of a node whose tags are full. */
+  /**
+   * Maximum number of unannounced services in a query response, which has no room for all of them if the node's tags are full.
+   */
   private static final int MAX_UNANNOUNCED = 5;
 
   /**
-   * Returns a failed check of the node that takes the services of somebody out of use.
-   *
-   * @param owner of the services; {@link Owner#OPERATOR} for all others in the tags
+   * Returns a failed node check that takes an owner's services out of rotation.
+   * @param owner the owner of the services; {@link Owner#OPERATOR} for services that are only in the tags
    */
   Optional<CheckState> nodeFailure(Owner owner) {
     return nodes.stream()
@@ -67,7 +63,9 @@ record StateReport(
     return known;
   }
 
-  /** Returns whether a service that was announced before has no result of its checks yet. */
+  /**
+   * Returns whether a previously announced service has no check result yet.
+   */
   boolean isStarting() {
     return registrations.counted().stream()
         .anyMatch(
@@ -125,9 +123,8 @@ record StateReport(
   }
 
   /**
-   * Returns the service of the API that has failed for the longest time; empty if all work.
-   *
-   * @param by who must be allowed to change it
+   * Returns the API-registered service that has been failing for the longest time; empty if none is failing.
+   * @param by only services that this owner may change are considered
    */
   Optional<ServiceState> longestFailed(Owner by) {
     return registrations.all().stream()
@@ -138,8 +135,7 @@ record StateReport(
   }
 
   /**
-   * Returns the reason of each service that the tags announce as down, and of some that other nodes
-   * do not know at all. The record has those of the rest.
+   * Returns the reason for each service that the tags announce as down, and for a few services that are not announced at all. The reasons for the remaining services are in the service record.
    */
   Map<String, Reason> downReasons() {
     Map<String, Reason> reasons = new TreeMap<>();
@@ -195,7 +191,9 @@ record StateReport(
         .orElse(null);
   }
 
-  /** Returns the services that others have taken out of service in the tag {@code down}. */
+  /**
+   * Returns the services that were taken out of rotation by editing the tag {@code down} manually.
+   */
   List<String> downByHand() {
     return tags.services().stream()
         .filter(service -> service.down() && downReason(service).code() == Code.SET_BY_HAND)
@@ -203,7 +201,9 @@ record StateReport(
         .toList();
   }
 
-  /** Returns the drained services that only the tags of the Serf agent name, with the reason. */
+  /**
+   * Returns the drained services that exist only in the Serf agent's tags, each with its reason.
+   */
   Map<String, String> drainedWithoutChecks() {
     Set<String> known = new HashSet<>();
     registrations.all().forEach(one -> known.add(one.place()));

@@ -53,52 +53,73 @@ import org.jspecify.annotations.Nullable;
  * busy: sending continues, and {@link #hasFailed} stays false.
  */
 public final class DirectMessages implements RecordExchange.Sender, AutoCloseable {
-  /** The name of the queries. */
+  /**
+   * The name of the Serf queries that carry direct messages.
+   */
   public static final String NAME = "node_record";
 
-  /** How a test begins; no deflated text begins like this. */
+  /**
+   * Prefix of a self-test payload. No deflated payload starts with these bytes.
+   */
   private static final byte[] TEST = "node_test ".getBytes(UTF_8);
 
   private static final Duration TEST_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration TEST_INTERVAL = Duration.ofSeconds(30);
 
-  /** So many tests fail before messages that worked count as failed: an agent may be busy. */
+  /**
+   * Number of failed self-tests after which sending is suspended. A single failure may only mean that the Serf agent is busy.
+   */
   private static final int MAX_FAILURES = 3;
 
   /** After this many unanswered tests over UDP, tests also use TCP. */
   private static final int UDP_TESTS = 2;
 
-  /** How long tests have to fail, counted from the first failure, until {@link #hasFailed}. */
+  /**
+   * How long self-tests must fail, counted from the first failure, before {@link #hasFailed} returns true.
+   */
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
   private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
 
-  /** The longest delay, for each member, before a query that moves the clocks. */
+  /**
+   * Maximum random delay, per member, before a query that advances the Lamport clocks.
+   */
   private static final Duration CLOCK_DELAY_PER_MEMBER = Duration.ofMillis(300);
 
-  /** The longest delay, for each member, before the keys are listed. */
+  /**
+   * Maximum random delay, per member, before Serf's keys are listed.
+   */
   private static final Duration KEY_DELAY_PER_MEMBER = Duration.ofMillis(20);
 
-  /** Other nodes wait about 15 seconds for a response from a node that has started. */
+  /**
+   * Upper bound of the delay before the keys are listed. Other nodes wait about 15 seconds for a response from a newly started node.
+   */
   private static final Duration MAX_KEY_DELAY = Duration.ofSeconds(5);
 
   /**
-   * Agents keep the IDs of all messages since the last ordinary query, and search them for each new
-   * one. So, on average, one node sends such a query after this number of messages.
+   * Average number of direct messages after which one node sends an ordinary query. Serf agents keep the IDs of all messages since the last ordinary query, and search them for each new message.
    */
   private static final int MESSAGES_PER_QUERY = 1000;
 
-  /** How long the Lamport time of the agent is used. Members accept what is 512 steps behind. */
+  /**
+   * How long the Serf agent's Lamport time is cached. Members accept messages that are up to 512 ticks behind.
+   */
   private static final Duration TIME_AGE = Duration.ofSeconds(1);
 
-  /** Half of these steps: others may have seen queries that this agent has not. */
+  /**
+   * Maximum lag of a message's Lamport time. It is half of the 512 ticks that members accept, because they may have seen queries that the local agent has not.
+   */
   private static final int MAX_BEHIND = 256;
 
-  /** For so long, the same payload is the same query, which agents drop if they have got it. */
+  /**
+   * Within this time, a repeated payload is sent as the identical query, which Serf agents drop as a duplicate.
+   */
   private static final Duration REPEAT_TIME = Duration.ofMillis(500);
 
-  /** A message, sent first at this {@link System#nanoTime}. */
+  /**
+   * A sent message and the {@link System#nanoTime} of its first transmission.
+   */
   private record Sent(Payload payload, Payload query, long time) {}
 
   private final SerfClient client;
@@ -116,7 +137,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   private final ClusterQueryTimer keyQuery = new ClusterQueryTimer();
   private final ClusterQueryTimer clockQuery = new ClusterQueryTimer();
 
-  /** Whether a test has returned on this connection. */
+  /**
+   * Whether a self-test has passed on the current connection to the Serf agent.
+   */
   private boolean hasPassed;
 
   /** When the first test since the last success was sent; null if none was. */
@@ -128,37 +151,53 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /** Whether a change of this node is waiting for a new key. */
   private final AtomicBoolean isKeyUrgent = new AtomicBoolean();
 
-  /** Whether no test of this connection has begun. */
+  /**
+   * Whether no self-test has started yet on the current connection.
+   */
   private final AtomicBoolean isNew = new AtomicBoolean();
 
   /** Tests that have failed since the last success. */
   private final AtomicInteger failures = new AtomicInteger();
 
-  /** How many messages may arrive until this node sends an ordinary query. */
+  /**
+   * Number of messages still to receive before this node sends an ordinary query.
+   */
   private final AtomicInteger untilQuery = new AtomicInteger(MESSAGES_PER_QUERY);
 
   private final AtomicBoolean works = new AtomicBoolean();
 
-  /** Since when tests fail although the agent is neither busy nor unavailable; else null. */
+  /**
+   * Since when self-tests have been failing although the Serf agent is neither busy nor unavailable; otherwise null.
+   */
   private volatile @Nullable Long failingSince;
 
-  /** Whether the last test was held up at an agent that has scripts. */
+  /**
+   * Whether the last self-test was delayed at a Serf agent that has event handler scripts.
+   */
   private volatile boolean isRunningScript;
 
-  /** Why the last test has failed. */
+  /**
+   * Why the last self-test failed.
+   */
   private volatile String reason = "";
 
   /** Where the local agent listens, and whether it encrypts. */
   private record LocalPort(InetSocketAddress address, boolean isEncrypted) {}
 
-  /** Null before the first test. */
+  /**
+   * The port of the local Serf agent; null before the first self-test.
+   */
   private volatile @Nullable LocalPort local;
 
-  /** When the next test is due, as of {@link System#nanoTime}; null for none. */
+  /**
+   * When the next self-test is due, in {@link System#nanoTime} units; null if none is scheduled.
+   */
   @GuardedBy("this")
   private @Nullable Long due;
 
-  /** When a test came back; null before the first time. */
+  /**
+   * When a self-test message last arrived on the event stream; null if none has.
+   */
   @GuardedBy("this")
   private @Nullable Long returned;
 
@@ -173,10 +212,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   private long timeRead;
 
   /**
-   * Creates it; it works soon after {@link #connected}.
-   *
-   * @param client the agent; the caller closes it after this
-   * @param serfKey may already know the key, as after a reload
+   * Creates a sender, which becomes usable shortly after {@link #connected} is called.
+   * @param client the client of the local Serf agent; the caller closes it after closing this sender
+   * @param serfKey may already know the key, for example after a reload
    */
   public DirectMessages(SerfClient client, SerfKey serfKey, Logger log) {
     this(client, serfKey, log, System::nanoTime);
@@ -191,7 +229,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     worker.start("direct-messages", this::work, log);
   }
 
-  /** Tests the agent; to be called whenever its events begin to arrive. */
+  /**
+   * Schedules a self-test. Call this method whenever the Serf agent's event stream is established.
+   */
   public void connected() {
     synchronized (this) {
       time = -1;
@@ -228,7 +268,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     return isRunningScript;
   }
 
-  /** Runs an action when {@link #works} has changed. The action must not wait. */
+  /**
+   * Adds a listener that runs when the result of {@link #works} changes. The listener must not block.
+   */
   public void onChange(Runnable listener) {
     listeners.add(listener);
   }
@@ -257,10 +299,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Sends a payload to members: as one packet each, or over a connection if it is longer. Never
-   * waits for a member, and does not tell whether it arrives. Without effect unless these messages
-   * work. If the same payload is sent again within half a second, only those get it who have missed
-   * it.
+   * Sends a payload to members, in one UDP packet each or over TCP if it is too long. This method never waits for a member and does not report delivery. It does nothing while {@link #works} is false. If the same payload is sent again within half a second, only members that missed it receive it.
    */
   @Override
   public void send(Collection<Member> members, byte[] payload) {
@@ -301,9 +340,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * The same with the last Lamport time that is known, however old: to ask the agent first would
-   * take as long as the way to the members. If the time has moved on, the repetition is a new
-   * query.
+   * Sends a payload with minimum latency by using the cached Lamport time, however old it is. Querying the Serf agent first would take as long as the transmission itself. If the time has advanced meanwhile, a retransmission is a new query.
    */
   @Override
   public void sendFirst(Collection<Member> members, byte[] payload) {
@@ -313,7 +350,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     }
     if (works() && !members.isEmpty() && known >= 0) {
       byte[] query = SerfMessage.query(NAME, payload, known);
-      isKeyUrgent.set(true); // Before the worker can find that the key has changed.
+      isKeyUrgent.set(true); // Set this before the worker can detect that the key has changed.
       transmit(addresses(members), query, /* overTcp= */ false);
       isKeyUrgent.set(!works());
       long behind = lamportTime() - known;
@@ -337,13 +374,17 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         : Optional.empty();
   }
 
-  /** Returns the query with a payload; empty if the agent does not tell its time. */
+  /**
+   * Encodes a payload as a Serf query. Returns an empty array if the Lamport time is unknown.
+   */
   private byte[] query(byte[] payload) {
     long now = lamportTime();
     return now < 0 ? new byte[0] : SerfMessage.query(NAME, payload, now);
   }
 
-  /** Passes a user event on to members, whose agents drop it if they have got it before. */
+  /**
+   * Forwards a user event to members. Their Serf agents drop it if they have already received it.
+   */
   public void passOn(Collection<Member> members, UserEvent event) {
     if (works() && !members.isEmpty()) {
       transmit(addresses(members), SerfMessage.userEvent(event), /* overTcp= */ false);
@@ -388,8 +429,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Returns the time of the last query that the agent has seen; -1 if it is not known. A later time
-   * would move the clocks of the members, and they ignore queries that are far behind.
+   * Returns the Lamport time of the last query that the Serf agent has seen, or -1 if it is unknown. A later time would advance the members' clocks, and members ignore queries that are far behind their clock.
    */
   private long lamportTime() {
     synchronized (this) {
@@ -397,7 +437,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       if (time >= 0 && now - timeRead < TIME_AGE.toNanos()) {
         return time;
       }
-      timeRead = now; // Others do not wait for an agent that hangs.
+      timeRead = now; // Other threads use the cached time instead of waiting for a hanging agent.
     }
     try {
       long read = client.stats().queryTime() - 1;
@@ -412,7 +452,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     }
   }
 
-  /** Takes the payload of a query that has arrived, and returns false for a test of this class. */
+  /**
+   * Inspects the payload of a received query. Returns false if it is a self-test, which the caller should ignore.
+   */
   public boolean received(byte[] payload) {
     if (!Arrays.equals(payload, 0, Math.min(payload.length, TEST.length), TEST, 0, TEST.length)) {
       if (untilQuery.decrementAndGet() == 0) {
@@ -432,7 +474,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     return false;
   }
 
-  /** Tests the messages when that is due, and returns the nanoseconds until the next time. */
+  /**
+   * Runs a self-test if one is due, and returns the nanoseconds until the next call.
+   */
   private long work() throws InterruptedException {
     synchronized (this) {
       if (due == null) {
@@ -453,7 +497,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     return 0;
   }
 
-  /** Returns the pause until the next test; zero if this one has succeeded. */
+  /**
+   * Runs a self-test, and returns the delay until the next attempt, or zero if the test passed.
+   */
   private Duration test() throws InterruptedException {
     if (isNew.getAndSet(false)) {
       reset();
@@ -512,7 +558,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   private Outcome test(AgentStats agent) throws InterruptedException {
     long members = Math.min(Math.max(1, agent.members()), 1_000_000);
     if (untilQuery.get() <= 0) {
-      int all = (int) members * MESSAGES_PER_QUERY; // Each node counts.
+      // Every node counts the messages, so scale the threshold by the cluster size.
+      int all = (int) members * MESSAGES_PER_QUERY;
       untilQuery.set(all / 2 + ThreadLocalRandom.current().nextInt(all));
       moveClocks(agent.agentName());
     }
@@ -563,7 +610,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     clockQuery.reset();
   }
 
-  /** Sets whether messages work, and returns whether that is a change. */
+  /**
+   * Enables or suspends sending, and returns whether the state changed.
+   */
   @CanIgnoreReturnValue
   private boolean change(boolean now) {
     if (works.getAndSet(now) == now) {
@@ -584,7 +633,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         System.nanoTime(), delay.compareTo(MAX_KEY_DELAY) < 0 ? delay : MAX_KEY_DELAY)) {
       return false;
     }
-    // Not with the caller's client: this may take seconds, and tags use the same connection.
+    // Use a separate client: this may take seconds, and tag updates share the caller's connection.
     try (SerfClient own = SerfClient.open(client.options())) {
       serfKey.offer(SerfKey.list(own));
     } catch (SerfException e) {
@@ -594,9 +643,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Moves the clocks if that is due, and returns whether it was. An agent that has started from a
-   * snapshot ignores messages that are not newer than the snapshot, until any node sends an
-   * ordinary query.
+   * Advances the Lamport clocks if that is due, and returns whether it did. A Serf agent that has started from a snapshot ignores messages that are not newer than the snapshot, until some node sends an ordinary query.
    */
   private boolean moveClocksIfDue(AgentStats agent, long members) {
     if (!clockQuery.tryStart(System.nanoTime(), CLOCK_DELAY_PER_MEMBER.multipliedBy(members))) {
@@ -606,7 +653,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     return true;
   }
 
-  /** Sends an ordinary query, which moves the clocks of all members, to this node alone. */
+  /**
+   * Advances the Lamport clocks of all members by sending an ordinary query that is filtered to this node.
+   */
   private void moveClocks(String self) {
     QueryOutcome unused =
         client.query(
@@ -626,7 +675,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         .map(this::onThisMachine);
   }
 
-  /** Sends a test to the local agent, and returns whether it or an earlier one has returned. */
+  /**
+   * Sends a self-test to the local Serf agent, and returns whether it or an earlier one arrived on the event stream.
+   */
   private boolean isReturned(InetSocketAddress port) throws InterruptedException {
     long sent = System.nanoTime();
     long first = firstTestAt == null ? sent : firstTestAt;
@@ -655,8 +706,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Returns where the own agent listens. Behind NAT, it announces an address that only others can
-   * reach; then it has a socket at this port, or at all addresses, as that of its RPC.
+   * Returns the address at which the local Serf agent can be reached from this machine. Behind NAT, only other nodes can reach the advertised address. The result is then the address of the socket bound to the same port, or the RPC host if that socket listens on all addresses.
    */
   private InetSocketAddress onThisMachine(InetSocketAddress announced) {
     try {
@@ -674,7 +724,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     return new InetSocketAddress(client.options().address().getHostString(), announced.getPort());
   }
 
-  /** Ends at once; long messages that wait for a connection are dropped. */
+  /**
+   * Stops immediately. Messages that are waiting for a TCP connection are dropped.
+   */
   @Override
   public void close() {
     worker.close();

@@ -30,11 +30,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends bytes to the Serf ports of members, as packets or over connections. Thread-safe. Errors are
- * only logged, with level DEBUG: who misses something asks again.
+ * Sends bytes to the Serf ports of members over UDP or TCP. Thread-safe. Errors are only logged at level DEBUG, because a node that misses a message requests the data again.
  */
 final class MemberPorts implements AutoCloseable {
-  /** For a connection with all that it carries, and for the wait before it. */
+  /**
+   * Timeout for a whole TCP exchange, and also the maximum time that a message waits in the queue.
+   */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private static final int CONNECTIONS = 8;
@@ -42,7 +43,9 @@ final class MemberPorts implements AutoCloseable {
   private static final int PING_TIMEOUT_MILLIS = 3000;
   private static final int MAX_PING_RESPONSE = 1024;
 
-  /** What waits for a connection, in bytes; more is dropped. */
+  /**
+   * Maximum bytes queued for TCP. Further messages are dropped.
+   */
   private static final int MAX_WAITING = 8 << 20;
 
   private final Logger log;
@@ -55,7 +58,7 @@ final class MemberPorts implements AutoCloseable {
           TimeUnit.SECONDS,
           new LinkedBlockingQueue<>(),
           MemberPorts::thread,
-          new ThreadPoolExecutor.DiscardPolicy()); // After the end.
+          new ThreadPoolExecutor.DiscardPolicy()); // Tasks submitted after close() are discarded.
 
   @GuardedBy("this")
   private @Nullable DatagramSocket socket;
@@ -74,7 +77,9 @@ final class MemberPorts implements AutoCloseable {
     return thread;
   }
 
-  /** Returns the address of this machine's UDP socket at a port; empty if it has all, or none. */
+  /**
+   * Returns the local address to which a UDP port is bound; empty if it is bound to all addresses or not bound.
+   */
   static Optional<InetAddress> boundAt(int port) throws IOException {
     Pattern local = Pattern.compile(" *[0-9]+: ([0-9A-F]{8}|[0-9A-F]{32}):%04X ".formatted(port));
     for (Path table : List.of(Path.of("/proc/net/udp"), Path.of("/proc/net/udp6"))) {
@@ -111,7 +116,9 @@ final class MemberPorts implements AutoCloseable {
     }
   }
 
-  /** Sends a packet. */
+  /**
+   * Sends a UDP packet.
+   */
   void packet(InetSocketAddress to, byte[] bytes) {
     try {
       DatagramSocket open = socket();
@@ -131,9 +138,8 @@ final class MemberPorts implements AutoCloseable {
   }
 
   /**
-   * Sends a message over a connection, later, on another thread.
-   *
-   * @param key returns the key to use at that moment; if it returns none, the message is dropped
+   * Sends a message over TCP, asynchronously on another thread.
+   * @param key supplies the key at the time of sending; if it returns none, the message is dropped
    */
   void stream(InetSocketAddress to, byte[] bytes, Supplier<Optional<byte[]>> key) {
     long begin = System.nanoTime();
@@ -164,7 +170,9 @@ final class MemberPorts implements AutoCloseable {
     log.log(Level.DEBUG, "cannot send a message to " + to + ": " + reason.getMessage());
   }
 
-  /** Ends at once and drops what waits. */
+  /**
+   * Stops immediately and drops queued messages.
+   */
   @Override
   public void close() {
     var unused = connections.shutdownNow();

@@ -20,28 +20,32 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 
 /**
- * All services of a node with what is known about them. Immutable. Only the node changes it.
- *
- * <p>{@link #hash} is in the node's tag {@link Node#RECORD}, which only the node can set. A change
- * comes earlier than this tag, and proves by itself that it comes from the node: it shows the
- * secret whose hash the record before has named.
- *
+ * A service record: the list of all services of a node, with their states and metadata. Immutable. Only the node itself changes its record.
+ * <p>The {@link #hash} is published in the node's tag {@link Node#RECORD}, which only that node can set. A change arrives before the tag does, so it authenticates itself with a hash chain: it reveals the secret whose hash the previous record contains.
  * <pre>{@code
  * {"node": "docker1", "next": "q83vASNFZ4kBI0Vn",
  *  "services": {"shop/web:8080": {"state": "works", "svc": true, "tags": ["v3"]}}}
  * }</pre>
  */
 final class NodeRecord {
-  /** More than a node can register, since its tags may name others. */
+  /**
+   * Maximum number of services in a record. It exceeds the registration limit because the node's tags may list additional services.
+   */
   static final int MAX_SERVICES = 1500;
 
-  /** For all services together, in bytes. */
+  /**
+   * Maximum total size of the services, in bytes.
+   */
   static final int MAX_SIZE = 1 << 20;
 
-  /** A product, a service, an address and a port are shorter. */
+  /**
+   * Maximum length of a service key, which consists of product, service, address and port.
+   */
   private static final int MAX_PLACE = 200;
 
-  /** The length of each hash. */
+  /**
+   * The length of a record hash, in characters.
+   */
   static final int HASH_CHARACTERS = 11;
 
   private final String node;
@@ -52,9 +56,8 @@ final class NodeRecord {
 
   /**
    * Creates a record.
-   *
-   * @param next the {@link #proof} of the secret that the next change shows
-   * @param services the services as in the tag {@code svc}, with a JSON object for each
+   * @param next the {@link #proof} of the secret that the next change will reveal
+   * @param services the JSON object of each service, keyed as in the tag {@code svc}
    */
   NodeRecord(String node, String next, SortedMap<String, String> services) {
     this.node = node;
@@ -82,7 +85,9 @@ final class NodeRecord {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
   }
 
-  /** Returns what a record names of a secret, so that the next change can show it. */
+  /**
+   * Returns the hash of a secret. A record contains this hash, and the next change reveals the secret.
+   */
   static String proof(String secret) {
     return text(Sha256.of(secret.getBytes(UTF_8))).substring(0, 2 * HASH_CHARACTERS);
   }
@@ -91,7 +96,9 @@ final class NodeRecord {
     return node;
   }
 
-  /** Returns the services as in the tag {@code svc}, with a JSON object for each. */
+  /**
+   * Returns the JSON object of each service, keyed as in the tag {@code svc}.
+   */
   SortedMap<String, String> services() {
     return services;
   }
@@ -113,7 +120,9 @@ final class NodeRecord {
         .build();
   }
 
-  /** Returns the text of {@link #json}, in a fraction of its time. */
+  /**
+   * Returns the serialized form of {@link #json} without building the object, which is much faster.
+   */
   String jsonText() {
     StringJoiner all = new StringJoiner(",");
     services.forEach((place, service) -> all.add(quoted(place) + ":" + service));
@@ -131,10 +140,9 @@ final class NodeRecord {
   }
 
   /**
-   * Reads what {@link #json} returned. Any member can send it.
-   *
-   * @throws JsonException if it is no record
-   * @throws IllegalArgumentException if it is too large, or names no places
+   * Parses the result of {@link #json}. The input is untrusted, because any member can send it.
+   * @throws JsonException if the object is not a service record
+   * @throws IllegalArgumentException if the record is too large or has an invalid service key
    */
   static NodeRecord parse(JsonObject json) {
     return read(json, new TreeMap<>(), json.required("services"));
@@ -147,7 +155,7 @@ final class NodeRecord {
         .members()
         .forEach(
             (place, service) -> {
-              // Else it could name thousands.
+              // Otherwise one key could expand to thousands of services.
               if (place.length() > MAX_PLACE
                   || place.indexOf(',') >= 0
                   || place.indexOf('/') != place.lastIndexOf('/')) {
@@ -166,9 +174,8 @@ final class NodeRecord {
   }
 
   /**
-   * Returns the change from this record to a later one of the same node.
-   *
-   * @param secret the one that this record has named
+   * Returns the delta from this record to a later record of the same node.
+   * @param secret the secret whose hash this record contains
    */
   JsonObject changeTo(NodeRecord later, String secret) {
     SortedMap<String, String> set = new TreeMap<>(later.services);
@@ -188,7 +195,9 @@ final class NodeRecord {
         : change.put("remove", JsonArray.ofTexts(removed.keySet().stream().toList())).build();
   }
 
-  /** Returns whether a change follows this record, and comes from the node. */
+  /**
+   * Returns whether a change is based on this record and reveals the correct secret, which proves that it comes from the node.
+   */
   boolean isFollowedBy(JsonObject change) {
     return change.member("from").equals(Optional.of(JsonValue.of(hash)))
         && MessageDigest.isEqual(
@@ -196,9 +205,8 @@ final class NodeRecord {
   }
 
   /**
-   * Returns the record after a change that {@linkplain #isFollowedBy follows}.
-   *
-   * @throws IllegalArgumentException if it is another one than the change says
+   * Applies a change that {@linkplain #isFollowedBy follows} this record, and returns the new record.
+   * @throws IllegalArgumentException if the result does not have the hash stated in the change
    */
   NodeRecord after(JsonObject change) {
     SortedMap<String, String> all = new TreeMap<>(services);

@@ -24,53 +24,64 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's copies of the records of all nodes. Gives the nodes of a catalog the services of
- * their records, so that whatever reads the catalog sees them all, and not only those that have
- * space in the tags. Thread-safe.
- *
- * <p>A copy counts while its node has the tag {@link Node#RECORD}, and for some seconds after it
- * has lost that one: Serf forgets tags when it reads its settings. Not if the node was away
- * meanwhile: it may have booted. Without a copy, the tags count. Unless the copy is newer than the
- * tags, these say which of the services that they name are there and down: somebody may have
- * changed them while serf-handler did not run there, or this node may have missed the last changes.
+ * This node's copies of the service records of all nodes. It merges the recorded services into a catalog, so that readers of the catalog see all services and not only those that fit into the Serf tags. Thread-safe.
+ * <p>A copy applies while its node has the tag {@link Node#RECORD}, and for some seconds after the tag disappears, because a Serf agent drops tags when it reloads its configuration. That grace period does not apply if the node was down in the meantime, because it may have rebooted. Without a copy, the tags apply. Unless the copy is newer than the tags, the tags decide whether the services that they list exist and are down: the tags may have been edited while serf-handler was not running on that node, or this node may have missed the latest changes.
  */
 public final class NodeRecords implements UnaryOperator<Catalog> {
-  /** A hash that no record has, with the length of all. */
+  /**
+   * A placeholder with the length of a record hash that matches no record.
+   */
   public static final String ANY_HASH = "-".repeat(NodeRecord.HASH_CHARACTERS);
 
-  /** How long the tag of a node may be older than its record, or missing. */
+  /**
+   * Grace period during which a node's tag may lag behind its record or be missing.
+   */
   private static final long LATE_NANOS = Duration.ofSeconds(20).toNanos();
 
-  /** How old the file of a running agent can be whose node's tag is older still. */
+  /**
+   * Maximum age at which a record file is assumed to come from a running daemon, and so to be newer than a tag that does not match it.
+   */
   private static final Duration RECENT = Duration.ofMinutes(1);
 
   private static final int MAX_REPLACED = 64;
 
-  /** For all copies, in bytes. Parsed, they take several times as much. */
+  /**
+   * Maximum total size of all copies, in bytes. In parsed form they need several times as much memory.
+   */
   private static final long MAX_SIZE = Runtime.getRuntime().maxMemory() / 8;
 
-  /** What a copy takes without services. */
+  /**
+   * Fixed overhead of a copy, in bytes.
+   */
   private static final int COPY_SIZE = 500;
 
   /** The copy of one node's record. */
   private static final class Copy {
     final NodeRecord record;
 
-    /** When the hashes that this copy has replaced were replaced, the oldest first. */
+    /**
+     * The hashes that this copy supersedes, each with the time at which it was superseded, oldest first.
+     */
     final Map<String, Long> replaced = new LinkedHashMap<>();
 
     /**
-     * When the file was written that it comes from; {@link Instant#MIN} for one of this process.
+     * The modification time of the file from which the copy was loaded; {@link Instant#MIN} if it was not loaded from a file.
      */
     final Instant writtenAt;
 
-    /** Whether its node has had the tag, and has been alive ever since. */
+    /**
+     * Whether the node has had the record tag and has been alive ever since.
+     */
     boolean isConfirmed;
 
-    /** When its node has lost the tag; null while it has one. */
+    /**
+     * When the node lost the record tag; null while it has the tag.
+     */
     @Nullable Long lostAt;
 
-    /** The last node that was given these services, in which way, and the result. */
+    /**
+     * Cache of the last merge: this input node, whether the copy was newer, and the result.
+     */
     @Nullable Node from;
 
     boolean fromNewer;
@@ -81,7 +92,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
       this.writtenAt = writtenAt;
     }
 
-    /** Returns whether an agent that runs has written the file. Clocks can be set back. */
+    /**
+     * Returns whether the file is recent enough to come from a running daemon. The difference is absolute because the clock may have been set back.
+     */
     boolean isRecent() {
       return Duration.between(writtenAt, Instant.now()).abs().compareTo(RECENT) < 0;
     }
@@ -96,17 +109,20 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   @GuardedBy("this")
   private final Map<String, Copy> copies = new HashMap<>();
 
-  /** Of all copies, in bytes. */
+  /**
+   * Total size of all copies, in bytes.
+   */
   @GuardedBy("this")
   private long size;
 
-  /** The services in the copies, by their texts. In a large cluster, many nodes run the same. */
+  /**
+   * Cache of the parsed services, keyed by their JSON text. In a large cluster, many nodes run identical services.
+   */
   @GuardedBy("this")
   private final Map<String, RecordedService> known = new WeakHashMap<>();
 
   /**
-   * When the tags of nodes first named a record of which there is no copy yet. The services that it
-   * has taken the space of stay for a while, until it arrives.
+   * For each node without a copy, when its tags first referred to a record. The services that the record tag has displaced from the tags are retained for a grace period until the record arrives.
    */
   @GuardedBy("this")
   private final Map<String, Long> awaited = new HashMap<>();
@@ -117,14 +133,18 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
 
   private final long maxSize;
 
-  /** Reads the files that another process has changed; null if this one keeps the copies. */
+  /**
+   * Reloads the record files that the daemon has changed; null if this process maintains the copies itself.
+   */
   private @Nullable Runnable reader;
 
-  /** The node whose record this process writes; empty before it does so. */
+  /**
+   * The node whose record this process writes; empty until it writes one.
+   */
   @GuardedBy("this")
   private String own = "";
 
-  // The last result.
+  // Cache of the last result of apply().
 
   @GuardedBy("this")
   private Catalog ofTags = Catalog.EMPTY;
@@ -132,14 +152,18 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   @GuardedBy("this")
   private Catalog result = Catalog.EMPTY;
 
-  /** When the result ends; null if it does not by itself. */
+  /**
+   * When the cached result expires; null if it does not.
+   */
   @GuardedBy("this")
   private @Nullable Long resultEnd;
 
   @GuardedBy("this")
   private boolean isChanged;
 
-  /** Creates one without copies. */
+  /**
+   * Creates an empty store.
+   */
   public NodeRecords() {
     this(System::nanoTime);
   }
@@ -154,9 +178,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   }
 
   /**
-   * Returns the copies that the agent keeps in a configuration directory, for a command. Each
-   * {@link #apply} sees them as they are then. If no agent runs, they count only if the tags
-   * confirm them.
+   * Returns a view, for a command, of the copies that the daemon keeps in a configuration directory. Each {@link #apply} reads their current state. If no daemon is running, a copy applies only if the tags confirm it.
    */
   public static NodeRecords read(FileStore store, Path confDir) {
     NodeRecords records = new NodeRecords();
@@ -176,22 +198,30 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return records;
   }
 
-  /** Returns whether this process asks for what is missing. */
+  /**
+   * Returns whether this process maintains the copies and requests missing records.
+   */
   private boolean isKept() {
     return reader == null;
   }
 
-  /** No constant: a short command would wait for the start of logging. */
+  /**
+   * Returns the logger. It is not a constant because initializing logging would slow down short-lived commands.
+   */
   private static System.Logger log() {
     return System.getLogger("io.github.serfhandler.record");
   }
 
-  /** Adds what runs after each change of a copy. It must not wait. */
+  /**
+   * Adds a listener that runs after each change of a copy. The listener must not block.
+   */
   public void onChange(Runnable listener) {
     listeners.add(listener);
   }
 
-  /** Removes it. */
+  /**
+   * Removes a listener that was added with {@link #onChange}.
+   */
   public void removeListener(Runnable listener) {
     listeners.remove(listener);
   }
@@ -206,18 +236,17 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return copies.values().stream().map(copy -> copy.record).toList();
   }
 
-  /** Keeps a copy in place of an earlier one. */
+  /**
+   * Stores a copy, replacing the node's previous one.
+   */
   void put(NodeRecord record) {
     boolean unused = put(record, record.hash());
   }
 
   /**
-   * Keeps a copy in place of an earlier one, unless it is one that was replaced a moment ago: an
-   * answer can be slower than the next change.
-   *
-   * @param older the hash of a record that it has certainly replaced, or its own; the tag may have
-   *     it for a while
-   * @return whether there is a copy now
+   * Stores a copy, replacing the node's previous one, unless the record was recently superseded. A response can arrive after a later change.
+   * @param older the hash of a record that this one is known to supersede, or its own hash; the tag may still show it for a while
+   * @return whether a copy of the node's record is stored now
    */
   boolean put(NodeRecord record, String older) {
     boolean hasCopy;
@@ -246,7 +275,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return hasCopy;
   }
 
-  /** Keeps a copy. If all together are too large, the largest leave. */
+  /**
+   * Stores a copy, and evicts the largest copies while the total size exceeds the limit.
+   */
   @GuardedBy("this")
   private void keep(Copy copy) {
     size += size(copy) - size(copies.put(copy.record.node(), copy));
@@ -277,7 +308,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return copy == null ? 0 : copy.record.size() + COPY_SIZE;
   }
 
-  /** Takes a copy from a file. */
+  /**
+   * Stores a copy that was read from a file.
+   */
   synchronized void restore(NodeRecord record, Instant writtenAt) {
     Copy copy = new Copy(record, writtenAt);
     Copy old = copies.get(record.node());
@@ -288,7 +321,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     keep(copy);
   }
 
-  /** Keeps the record that this process writes itself: it counts whatever the tags say. */
+  /**
+   * Stores this node's own record, which applies regardless of the tags.
+   */
   void putOwn(NodeRecord record) {
     NodeRecord last;
     synchronized (this) {
@@ -300,7 +335,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     }
   }
 
-  /** Forgets a copy, so that the tags of its node count until there is another. */
+  /**
+   * Removes a copy, so that the node's tags apply until a new copy arrives.
+   */
   void remove(String node) {
     synchronized (this) {
       own = own.equals(node) ? "" : own;
@@ -315,7 +352,8 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   @GuardedBy("this")
   private void drop(String node) {
     size -= size(copies.remove(node));
-    awaited.put(node, nanoTime.getAsLong() - LATE_NANOS - 1); // Its tags count from now on.
+    // Skip the grace period, so that the tags apply immediately.
+    awaited.put(node, nanoTime.getAsLong() - LATE_NANOS - 1);
     isChanged = true;
   }
 
@@ -353,19 +391,25 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
             || !(hash.equals(copy.record.hash()) || isNewer(copy, node, nanoTime.getAsLong())));
   }
 
-  /** Returns whether a copy is newer than the tags of its node, or these are lost. */
+  /**
+   * Returns whether a copy is newer than its node's tags, or the record tag was recently lost.
+   */
   @GuardedBy("this")
   private boolean isNewer(Copy copy, Node node, long now) {
     return node.name().equals(own) || isLate(lateSince(copy, node), now);
   }
 
-  /** Returns since when the tags of a node lack the hash of its copy; null if nobody can tell. */
+  /**
+   * Returns since when a node's tags have lacked the hash of its copy; null if that is unknown.
+   */
   private static @Nullable Long lateSince(Copy copy, Node node) {
     String hash = node.tags().get(Node.RECORD);
     return hash == null ? copy.lostAt : copy.replaced.get(hash);
   }
 
-  /** Returns whether something began a moment ago. The result ends with that moment. */
+  /**
+   * Returns whether the grace period that began at the given time is still running. If so, the cached result expires no later than that period.
+   */
   @GuardedBy("this")
   private boolean isLate(@Nullable Long since, long now) {
     if (since == null || now - since > LATE_NANOS) {
@@ -376,7 +420,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return true;
   }
 
-  /** Returns the catalog with all services; the same object again while nothing has changed. */
+  /**
+   * Returns the catalog with the recorded services merged in. The same object is returned while nothing has changed.
+   */
   @Override
   @SuppressWarnings("ReferenceEquality") // An unchanged catalog is the same object.
   public synchronized Catalog apply(Catalog catalog) {
@@ -395,7 +441,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return result;
   }
 
-  /** The same for somebody who looks rarely, and at other members. */
+  /**
+   * Merges the recorded services into a catalog like {@link #apply}, but bypasses the cache. This is for occasional callers with a different member list.
+   */
   synchronized Catalog complete(Catalog catalog) {
     return complete(catalog, nanoTime.getAsLong());
   }
@@ -422,7 +470,8 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     boolean hasTag = node.name().equals(own) || node.tags().containsKey(Node.RECORD);
     copy.isConfirmed = isAlive && (copy.isConfirmed || hasTag);
     if (!isAlive && node.status() != MemberStatus.FAILED) {
-      return node.name().equals(own); // Its services go on while its Serf agent leaves.
+      // The node's own services keep running while its Serf agent leaves.
+      return node.name().equals(own);
     }
     if (hasTag) {
       copy.lostAt = null;
@@ -439,7 +488,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   @GuardedBy("this")
   @SuppressWarnings("ReferenceEquality") // An unchanged node is the same object.
   private Node merged(Copy copy, Node node, long now) {
-    // That of a running agent is newer than the tags, too, if these do not confirm it.
+    // For a command, a running daemon's copy is newer than tags that do not match it.
     boolean isNewer =
         isKept()
             ? isNewer(copy, node, now)
@@ -455,7 +504,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return next;
   }
 
-  /** Returns a node of this machine with those services of its record that its tags do not name. */
+  /**
+   * Returns the local node with the services added that are in its record but not in its tags.
+   */
   synchronized Node withUntagged(String name, Node node) {
     Copy copy = copies.get(name);
     return copy == null ? node : merged(copy, node, /* isNewer= */ false);

@@ -23,21 +23,19 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The record of this node, the secret that its next change will show, and the nodes that want to
- * know of it. Thread-safe.
+ * This node's service record, the secret that its next change will reveal, and the readers: the nodes that have subscribed to its changes. Thread-safe.
  */
 final class OwnRecord {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.record");
 
   /**
-   * One state of the record. Immutable.
-   *
-   * @param services what {@link #update} was given
+   * One version of the service record. Immutable.
+   * @param services the services that were passed to {@link #update}
    */
   private record State(
       NodeRecord record, String secret, SortedMap<String, RecordedService> services) {
     State {
-      services = new TreeMap<>(services); // The caller may change it.
+      services = new TreeMap<>(services); // Copy the map, because the caller may modify it.
     }
   }
 
@@ -45,22 +43,30 @@ final class OwnRecord {
 
   private final RandomGenerator random;
 
-  /** Null while this node has no record. */
+  /**
+   * The current version; null while this node has no service record.
+   */
   @GuardedBy("this")
   private @Nullable State present;
 
-  /** The one that the readers know, as far as no message got lost; null for none. */
+  /**
+   * The version that the readers have unless a message was lost; null for none.
+   */
   @GuardedBy("this")
   private @Nullable State sent;
 
   @GuardedBy("this")
   private final Set<String> readers = new TreeSet<>();
 
-  /** Whether the services have more tags and metadata than other nodes take. */
+  /**
+   * Whether the tags and metadata of the services exceed the size that other nodes accept.
+   */
   @GuardedBy("this")
   private boolean isTooLong;
 
-  /** Whether the record has no reasons, because the services are too long with them. */
+  /**
+   * Whether reasons were left out to keep the record within its size limit.
+   */
   @GuardedBy("this")
   private boolean lacksReasons;
 
@@ -69,9 +75,8 @@ final class OwnRecord {
   private int surplusServices;
 
   /**
-   * Continues with what {@link #text} returned in an earlier process.
-   *
-   * @param random for secrets
+   * Restores the state that a previous process saved with {@link #text}.
+   * @param random the source of secrets
    */
   OwnRecord(JsonObject saved, RandomGenerator random) {
     this.random = random;
@@ -92,14 +97,18 @@ final class OwnRecord {
         .ifPresent(names -> names.asArray().forEach(name -> readers.add(name.asText())));
   }
 
-  /** Returns a text that nobody can guess. */
+  /**
+   * Returns a random 128-bit secret in Base64.
+   */
   static String secret(RandomGenerator random) {
     byte[] bytes = new byte[16];
     random.nextBytes(bytes);
     return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
   }
 
-  /** Returns the record with these services; empty if there has never been one. */
+  /**
+   * Updates the record with these services and returns it. Returns empty if there are no services and no record exists.
+   */
   synchronized Optional<NodeRecord> update(String node, SortedMap<String, RecordedService> all) {
     SortedMap<String, RecordedService> services = RecordLimits.limited(all);
     surplusServices = all.size() - services.size();
@@ -109,7 +118,7 @@ final class OwnRecord {
     }
     if (last == null || !last.record.node().equals(node) || !isLike(last.services, services)) {
       if (last != null && !last.record.node().equals(node)) {
-        end(); // Those of another node, whose files this one has got.
+        end(); // The saved state belongs to another node, whose files were copied here.
         readers.clear();
       }
       String secret = secret(random);
@@ -129,14 +138,13 @@ final class OwnRecord {
   }
 
   /**
-   * Returns the services in JSON. If they are too long, they lose their reasons. If that is not
-   * enough, some lose their tags and metadata: first those of the local user who has the most, the
-   * longest first.
+   * Serializes the services within the size limit. If they are too large, reasons are dropped first. If that is not enough, tags and metadata are dropped, starting with the largest entries of the local user who uses the most space.
    */
   @GuardedBy("this")
   private SortedMap<String, String> texts(SortedMap<String, RecordedService> services) {
     SortedMap<String, String> texts = new TreeMap<>();
-    State last = lacksReasons ? null : present; // Its texts are whole.
+    // The previous texts are reused only if they include the reasons.
+    State last = lacksReasons ? null : present;
     services.forEach(
         (place, service) -> {
           String known =
@@ -185,7 +193,8 @@ final class OwnRecord {
         });
     cuts.sort(Comparator.comparing(Cut::bytes));
     Map<String, Integer> shares = new HashMap<>();
-    Map<String, Integer> withShorter = new HashMap<>(); // The bytes of its share up to a service.
+    // For each service, the cumulative bytes of its user's services up to that size.
+    Map<String, Integer> withShorter = new HashMap<>();
     cuts.forEach(
         cut -> withShorter.put(cut.place, shares.merge(cut.share, cut.bytes, Integer::sum)));
     cuts.sort(
@@ -213,19 +222,25 @@ final class OwnRecord {
                 });
   }
 
-  /** Ends the record. */
+  /**
+   * Discards the service record.
+   */
   synchronized void end() {
     present = null;
     sent = null;
   }
 
-  /** Returns whether a service has not worked yet, as far as the readers know. */
+  /**
+   * Returns whether a service is new to the record or is recorded as starting.
+   */
   synchronized boolean isStarting(String place) {
     RecordedService service = present == null ? null : present.services.get(place);
     return service == null || service.state() == RecordedService.State.STARTING;
   }
 
-  /** Returns the change that the readers do not know yet, which are told now. */
+  /**
+   * Returns the change that has not been sent to the readers yet, and marks it as sent.
+   */
   synchronized Optional<JsonObject> change() {
     State from = sent;
     State to = present;
@@ -235,34 +250,46 @@ final class OwnRecord {
         : Optional.of(from.record.changeTo(to.record, from.secret));
   }
 
-  /** Adds a node that is told of changes; returns false if it is already. */
+  /**
+   * Subscribes a node to changes. Returns false if it is already a reader.
+   */
   synchronized boolean addReader(String node) {
     return readers.add(node);
   }
 
-  /** Forgets a node where an older version runs again; returns whether it was a reader. */
+  /**
+   * Unsubscribes a node that was downgraded to an older release. Returns whether it was a reader.
+   */
   synchronized boolean removeReader(String node) {
     return readers.remove(node);
   }
 
-  /** Forgets nodes that are gone, when they are as many as the others. */
+  /**
+   * Removes readers that have left the cluster, once the list is large and more than twice the size of the cluster.
+   */
   synchronized void keepReaders(Set<String> present) {
     if (readers.size() > MIN_READERS && readers.size() > 2 * present.size()) {
       readers.retainAll(present);
     }
   }
 
-  /** Returns the present record; empty while this node has none. */
+  /**
+   * Returns the current service record; empty while this node has none.
+   */
   synchronized Optional<NodeRecord> record() {
     return Optional.ofNullable(present).map(State::record);
   }
 
-  /** Returns the nodes that are told of changes, in the order of their names. */
+  /**
+   * Returns the nodes that receive changes, sorted by name.
+   */
   synchronized Set<String> readers() {
     return new TreeSet<>(readers);
   }
 
-  /** Returns what the next process continues with. */
+  /**
+   * Serializes the state from which the next process resumes.
+   */
   synchronized String text() {
     String names = JsonArray.ofTexts(List.copyOf(readers)).compact();
     return present == null

@@ -40,101 +40,133 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the records of all nodes equal everywhere. Thread-safe; sends on a thread of its own.
- *
- * <p>The record of this node has what {@link #update} was given last. Each change goes straight to
- * all nodes that have asked for the record before. Who sees a hash in a node's tags that it does
- * not know, or a change that does not follow its copy, asks the node. So a message may get lost,
- * and nodes that can neither send nor receive any use the tags.
- *
+ * Replicates the service records of all nodes through direct messages. Thread-safe; sends on its own thread.
+ * <p>This node's record holds the services last passed to {@link #update}. Each change is sent directly to all nodes that have requested the record before. A node that sees an unknown hash in another node's tags, or a change that does not follow its copy, requests the record from that node. Lost messages are therefore harmless, and nodes that can neither send nor receive direct messages fall back to the tags.
  * <pre>{@code
  * {"node": "web1", "hash": …, "from": …, "secret": …, "next": …, "set": {…}, "remove": […]}
- * {"node": "web1", "hash": …}                     after a change that is too long, and a start
- * {"ask": "web1", "to": "web1", "by": "lb1", "id": …, "have": …}    a question
- * {"id": …, "node": "web1", "record": {…}}        its answer; no record if the asker has it
+ * {"node": "web1", "hash": …}                  after a change that is too large, and at startup
+ * {"ask": "web1", "to": "web1", "by": "lb1", "id": …, "have": …}    a request
+ * {"id": …, "node": "web1", "record": {…}}     its response; no record if the requester has it
  * }</pre>
- *
  * <p>Where UDP packets do not arrive, messages use TCP; see {@link TcpFallback}.
- *
- * <p>Any member can send any of these. So the work for them is limited: what is too much is dropped
- * or waits, and costs no more than time.
+ * <p>Any member can send any of these messages, so their processing is rate-limited. Excess messages are dropped or queued, which only delays replication.
  */
 public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.record");
 
-  /** A lost packet would otherwise cost the time that tags need. */
+  /**
+   * Delay before each change is sent a second time. Otherwise a lost packet would delay the change until the tags have propagated.
+   */
   private static final long REPEAT_NANOS = Duration.ofMillis(200).toNanos();
 
   /** A message of this length fits the smallest MTU of IPv4, 576 bytes, with all its headers. */
   private static final int SMALL_MESSAGE = 400;
 
-  /** How many nodes a problem names. */
+  /**
+   * Maximum number of nodes listed in a problem.
+   */
   private static final int NAMED_NODES = 3;
 
-  /** From one write of the files to the next, while changes go on. */
+  /**
+   * Minimum interval between writes of the record files while changes continue.
+   */
   private static final long SAVE_NANOS = Duration.ofMillis(500).toNanos();
 
-  /** From a single change to the files, which commands read: after its messages are out. */
+  /**
+   * Delay before an isolated change is written to the files that commands read, so that its messages go out first.
+   */
   private static final long FIRST_SAVE_NANOS = Duration.ofMillis(50).toNanos();
 
-  /** For each node of the cluster, so that they do not all ask one at the same moment. */
+  /**
+   * Maximum random delay of a request, per cluster node, so that nodes do not all request a record at the same moment.
+   */
   private static final long ASK_NANOS_PER_NODE = Duration.ofMillis(1).toNanos();
 
-  /** The same if nothing is known to be missing. */
+  /**
+   * Maximum random delay, per cluster node, of a request that only verifies an existing copy.
+   */
   private static final long CHECK_NANOS_PER_NODE = Duration.ofMillis(50).toNanos();
 
-  /** After so long, all nodes have seen that one has started. */
+  /**
+   * Time after which all nodes have noticed that a node has started.
+   */
   private static final long TELL_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** After the first attempt of a question; each pause is so much longer than the one before. */
+  /**
+   * Delay after the first attempt of a request. Each further delay is longer by this amount.
+   */
   private static final long PAUSE_NANOS = Duration.ofMillis(500).toNanos();
 
   /**
-   * The node itself may not run serf-handler now; after so many questions others are asked, too.
+   * Number of requests to a record's owner before other nodes are asked too, because the owner may not be running serf-handler.
    */
   private static final int QUESTIONS_TO_OWNER = 3;
 
-  /** A node that has started and is silent for so many questions, 15 seconds, has no record. */
+  /**
+   * Number of unanswered requests, about 15 seconds, after which a restarted node is assumed to have no service record.
+   */
   private static final int CHECKS = 8;
 
-  /** Between announcements of a node that has started and cannot receive those questions. */
+  /**
+   * Interval at which a restarted node announces its record while it cannot receive requests.
+   */
   private static final long ANNOUNCE_NANOS = Duration.ofSeconds(5).toNanos();
 
   private static final int MAX_ANNOUNCEMENTS = 24;
 
-  /** How long a node may need to ask for the first record. */
+  /**
+   * Minimum time that another node is given to request this node's record before it is assumed to run an older release.
+   */
   private static final long SETTLE_NANOS = Duration.ofSeconds(5).toNanos();
 
-  /** The same for each member of a larger cluster, where it waits longer for Serf's key. */
+  /**
+   * Time allowed per cluster member for the first request. In a larger cluster, a node waits longer for Serf's key.
+   */
   private static final long SETTLE_NANOS_PER_NODE = Duration.ofSeconds(1).toNanos();
 
-  /** The same at most, and for a node with a record: an older one can only have kept the tag. */
+  /**
+   * Maximum time allowed for the first request. It always applies to a node with a record tag, which can run an older release only if the tag is left over.
+   */
   private static final long MAX_SETTLE_NANOS = Duration.ofMinutes(6).toNanos();
 
-  /** What is sent on average and at once: for 1,000 nodes a change a second, and seven at once. */
+  /**
+   * Average send rate. With the burst below, it allows one change per second to 1,000 nodes, or seven changes at once.
+   */
   private static final int SENT_BYTES_PER_SECOND = 1 << 20;
 
   private static final Duration SENT_AT_ONCE = Duration.ofSeconds(8);
 
-  /** What is read on average, and at once: the records of 1,000 nodes. */
+  /**
+   * Average rate for processing received messages. The burst below covers the records of 1,000 nodes.
+   */
   private static final int READ_BYTES_PER_SECOND = 8 << 20;
 
   private static final Duration READ_AT_ONCE = Duration.ofSeconds(4);
 
-  /** What a message costs beyond its length, in bytes. */
+  /**
+   * Fixed cost of a message for rate limiting, in bytes, in addition to its length.
+   */
   private static final int MESSAGE = 200;
 
-  /** To compress so many bytes takes as long as to send one. */
+  /**
+   * Compressing this many bytes takes as long as sending one byte.
+   */
   private static final int TEXT_PER_BYTE = 8;
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-  /** What brings messages to members. */
+  /**
+   * The transport that delivers direct messages to members.
+   */
   public interface Sender {
-    /** Sends a message to members; does not wait, and does not tell whether it arrives. */
+    /**
+     * Sends a message to members. Does not block, and does not report delivery.
+     */
     void send(Collection<Member> members, byte[] message);
 
-    /** The same for a message that cannot wait, and that {@link #send} repeats soon. */
+    /**
+     * Sends a latency-critical message, which the caller soon repeats with {@link #send}.
+     */
     default void sendFirst(Collection<Member> members, byte[] message) {
       send(members, message);
     }
@@ -144,13 +176,19 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       send(members, message);
     }
 
-    /** Returns the longest message that needs no connection. */
+    /**
+     * Returns the maximum length of a message that fits into one UDP packet.
+     */
     int maxPacket();
 
-    /** Returns whether messages arrive now. */
+    /**
+     * Returns whether messages can currently be delivered.
+     */
     boolean works();
 
-    /** Returns whether messages have not arrived for minutes, as several tests have shown. */
+    /**
+     * Returns whether repeated self-tests show that messages have not been delivered for minutes.
+     */
     boolean hasFailed();
 
     /** Returns whether incoming messages wait for a script of the local Serf agent. */
@@ -159,21 +197,31 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     }
   }
 
-  /** A question that is open until the copy is there, and a moment longer. Guarded. */
+  /**
+   * An outstanding request for a record. It is kept until shortly after the copy arrives. Guarded by the lock of the exchange.
+   */
   private static final class Question {
-    /** The same for all attempts: else slow nodes would always answer too late. */
+    /**
+     * The request ID. All attempts use the same ID, because a slow node's responses would otherwise always be too late.
+     */
     final String id;
 
-    /** Whether there was a copy that may be right, and only the node itself can tell. */
+    /**
+     * Whether the request verifies an existing copy, which only the record's owner can confirm.
+     */
     final boolean isCheck;
 
-    /** The hash in the tags of the node when it was sent last. An answer is not older. */
+    /**
+     * The hash in the node's tags when the request was last sent. The response is at least as new.
+     */
     String seen = "";
 
     int attempts;
     boolean isAnswered;
 
-    /** When it is sent again, or forgotten. */
+    /**
+     * When the request is sent again or discarded.
+     */
     long due;
 
     Question(String id, boolean isCheck) {
@@ -182,7 +230,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     }
   }
 
-  /** A question of another node that waits for its answer, and the hash that it has. */
+  /**
+   * A request from another node that awaits its response, with the hash of the requester's copy.
+   */
   private record Asked(String node, String by, String id, String have, boolean needsTcp) {}
 
   private final Sender sender;
@@ -198,29 +248,39 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private volatile String self = "";
   private volatile Runnable source = () -> {};
 
-  /** Since when alive nodes could have asked for the record of this one, and have not. */
+  /**
+   * For each alive node that has not requested this node's record, since when it could have done so.
+   */
   private final Map<String, Long> unread = new ConcurrentHashMap<>();
 
-  /** When the first of them counts as an older node; null if there is none. */
+  /**
+   * When the first node in {@link #unread} is assumed to run an older release; null if there is none.
+   */
   private volatile @Nullable Long olderAt;
 
   @GuardedBy("this")
   private final Map<String, Question> questions = new HashMap<>();
 
-  /** The last question of each node. */
+  /**
+   * The latest unanswered request from each node.
+   */
   @GuardedBy("this")
   private final Map<String, Asked> asked = new LinkedHashMap<>();
 
-  /** Whether the source may have something new. To ask it takes time for each service. */
+  /**
+   * Whether the source may have changes. Polling the source takes time for each service, so it is done only when this is set.
+   */
   private final AtomicBoolean isWoken = new AtomicBoolean();
 
   /** Whether a file has to be written. */
   private volatile boolean isUnsaved;
 
-  /** Of the thread that reads messages. */
+  /**
+   * Confined to the thread that receives messages.
+   */
   private final RateLimiter reading;
 
-  // Of the worker.
+  // The following fields are confined to the worker thread.
   private byte[] repeated = new byte[0];
   private long repeatAt;
   private int announcementsLeft = MAX_ANNOUNCEMENTS;
@@ -229,7 +289,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private long savedAt;
   private final RateLimiter sending;
 
-  /** Reads what an earlier process has kept in a configuration directory. */
+  /**
+   * Creates an exchange and loads the records that a previous process saved in a configuration directory.
+   */
   public RecordExchange(Sender sender, NodeRecords records, FileStore store, Path confDir) {
     this(
         sender,
@@ -268,26 +330,25 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Sets who calls {@link #update} if there is something new, after each {@link #wake}, on the
-   * thread that sends the messages.
+   * Sets the source callback, which calls {@link #update} if the services have changed. It runs on the sending thread after each {@link #wake}.
    */
   public void follow(Runnable action) {
     source = action;
     wake();
   }
 
-  /** Sends what waits: messages arrive now, or there may be something new. */
+  /**
+   * Wakes the sending thread, because messages can be delivered again or the services may have changed.
+   */
   public void wake() {
     isWoken.set(true);
     worker.signal();
   }
 
   /**
-   * Takes what this node runs now. Does not wait.
-   *
-   * @param services as in the tag {@code svc}
-   * @return the value of the tag {@link Node#RECORD}; empty if this node has no record, so that its
-   *     tags count
+   * Updates this node's service record. Does not block.
+   * @param services the services, keyed as in the tag {@code svc}
+   * @return the value for the tag {@link Node#RECORD}; empty if this node has no service record, so that its tags apply
    */
   public String update(SortedMap<String, RecordedService> services) {
     if (self.isEmpty() || sender.hasFailed()) {
@@ -298,7 +359,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     return record.map(NodeRecord::hash).orElse("");
   }
 
-  /** Ends the record of this node, so that its tags count. Returns no hash. */
+  /**
+   * Discards this node's service record, so that its tags apply. Returns an empty hash.
+   */
   public String end() {
     own.end();
     records.remove(self);
@@ -317,7 +380,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   /** Returns whether there is a record that this node should send or get. */
   public boolean isNeeded() {
-    boolean hasOwn = exists() || sender.hasFailed(); // Then its record has ended.
+    // After a failure of the sender, this node's record has been discarded.
+    boolean hasOwn = exists() || sender.hasFailed();
     return catalog.nodes().stream()
         .filter(node -> node.status() == MemberStatus.ALIVE && !node.name().equals(self))
         .anyMatch(node -> hasOwn || node.tags().containsKey(Node.RECORD));
@@ -341,12 +405,16 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
             .fix("allow UDP from any source port to Serf's port, in both directions"));
   }
 
-  /** Returns whether a service of this node has not worked yet, as far as others know. */
+  /**
+   * Returns whether a local service is new to the service record or is recorded as starting.
+   */
   public boolean isStarting(String place) {
     return own.isStarting(place);
   }
 
-  /** Returns this node with those services of its record that its tags do not name. */
+  /**
+   * Returns this node with the services added that are in its record but not in its tags.
+   */
   public Node withUntagged(Node node) {
     return records.withUntagged(self, node);
   }
@@ -367,7 +435,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     worker.start("records", this::work, LOG);
   }
 
-  /** Takes the present members, and finds out whose records are missing. */
+  /**
+   * Updates the member list, and requests the records that are missing.
+   */
   void see(String node, Catalog members) {
     self = node;
     catalog = members;
@@ -397,9 +467,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns the nanoseconds until nodes count as older ones, which know no records, since they have
-   * not asked for that of this node; 0 if there are some, {@link WorkerThread#NEVER} if there are
-   * none.
+   * Returns the nanoseconds until a node that has not requested this node's record is assumed to run an older release without service records: 0 if there are such nodes already, and {@link WorkerThread#NEVER} if there are none.
    */
   public long olderNodesIn() {
     Long at = olderAt;
@@ -412,10 +480,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Notes that serf-handler runs on a node: it has asked all others for their state, as all
-   * versions do when they start. It may be an older version that does not know of records, and
-   * leaves the tag with the hash as it was. So this node tells the others that it is none, and asks
-   * who does not.
+   * Notes that serf-handler has started on a node, which every release signals by querying the state of all other nodes. The node may now run an older release that has no service records and leaves the record tag unchanged. A node with records therefore announces its hash after it starts, and the other nodes send it a request if no announcement arrives.
    */
   public void started(String node) {
     if (!tag(node).isEmpty()) {
@@ -424,10 +489,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Asks for the record of a node soon, unless that is due soon, or was done for the same hash. At
-   * most twice a second: any member can send changes that do not follow.
-   *
-   * @param hash that of the record; empty if only the node knows it
+   * Schedules a request for a node's record, unless one is due soon or was already sent for the same hash. At most two requests per second are sent, because any member can send changes that do not follow the copy.
+   * @param hash the hash of the record; empty if only its node knows it
    */
   private void ask(String node, String hash, boolean isCheck) {
     synchronized (this) {
@@ -452,7 +515,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     worker.signal();
   }
 
-  /** Takes a message, which any member can have sent. Does not wait. */
+  /**
+   * Processes a direct message. The message is untrusted, because any member can send it. Does not block.
+   */
   public void received(byte[] payload) {
     try {
       byte[] text = text(payload);
@@ -469,7 +534,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     }
   }
 
-  /** Returns the text of a message; empty if there have been too many. */
+  /**
+   * Decompresses a message. Returns an empty array if the rate limit is exceeded.
+   */
   private byte[] text(byte[] payload) {
     long now = nanoTime.getAsLong();
     if (reading.waitAt(now) > 0) {
@@ -483,7 +550,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private void asked(JsonObject question) {
     String node = question.required("ask").asText();
     String by = question.required("by").asText();
-    // Somebody may have sent it to all nodes, so that they all answer.
+    // Check the addressee, because a request may have been sent to all nodes to make them all respond.
     if (!question.required("to").asText().equals(self)
         || !isAlive(by)
         || records.get(node).isEmpty()) {
@@ -518,7 +585,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
             .map(json -> parse(node, json))
             .or(() -> records.get(node))
             .orElse(null);
-    // What others say of a node must be what it says in its tags.
+    // A record from a third party must match the hash in its owner's tags.
     boolean isFromOwner = question.isCheck || question.attempts <= QUESTIONS_TO_OWNER;
     if (record != null
         && record.node().equals(node)
@@ -581,7 +648,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       source.run();
     }
     long next = sender.works() ? sendAll(now) : WorkerThread.NEVER;
-    return Math.min(next, save(now)); // Last: no message waits for the disk.
+    return Math.min(next, save(now)); // Save last, so that no message waits for the disk.
   }
 
   private long sendAll(long now) {
@@ -655,7 +722,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     return message.build();
   }
 
-  /** The length of its ID alone decides whether a request uses TCP. */
+  /**
+   * Sends a request. The length of its ID alone decides whether it uses TCP.
+   */
   private void sendRequest(String to, JsonObject request, long now) {
     send(members(List.of(to)), RecordMessage.write(request), now);
   }
@@ -674,10 +743,13 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       message = RecordMessage.write(hash(change.get().required("hash").asText()));
     }
     tell(message, now);
-    files.keep(own, /* isUrgent= */ true); // A restart must not announce other states for a moment.
+    // Save now, so that a restart does not briefly announce stale states.
+    files.keep(own, /* isUrgent= */ true);
   }
 
-  /** Sends a message to all who want to know of the own record, and again soon. */
+  /**
+   * Sends a message to all readers of this node's record, and schedules one repetition.
+   */
   private void tell(byte[] message, long now) {
     List<Member> readers = members(own.readers());
     sender.sendFirst(readers, message);
@@ -687,7 +759,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     repeatAt = now + REPEAT_NANOS;
   }
 
-  /** Returns a message that says which record this node has. */
+  /**
+   * Returns a message that announces the hash of this node's record.
+   */
   private JsonObject hash(String hash) {
     return JsonObject.builder().put("node", self).put("hash", hash).build();
   }
@@ -700,7 +774,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     }
     sendToReaders(repeated, now);
     if (repeated.length
-        > SMALL_MESSAGE) { // If the path dropped it, the reader requests the record.
+        // If the network dropped the large message, the hash makes the reader request the record.
+        > SMALL_MESSAGE) {
       sendHash(now);
     }
     repeated = new byte[0];
@@ -733,7 +808,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       JsonObject.Builder answer =
           JsonObject.builder().put("id", question.id()).put("node", record.node());
       if (!record.hash().equals(question.have())) {
-        json = last != null && record.equals(last) ? json : record.json(); // Many ask for the same.
+        // Many nodes request the same record.
+        json = last != null && record.equals(last) ? json : record.json();
         last = record;
         answer.put("record", json);
         sending.add(record.size() / TEXT_PER_BYTE, now);
@@ -774,7 +850,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
             continue;
           } else if (question.isAnswered
               || (question.isCheck ? !isAlive(node) : question.attempts > 0 && !isMissing(node))) {
-            all.remove(); // It has gone, or its tags have changed back.
+            // The request was answered, the node is gone, or its tags match the copy again.
+            all.remove();
             continue;
           } else if (question.isCheck && question.attempts == CHECKS) {
             older.add(node);
@@ -800,7 +877,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     due.forEach(one -> sendRequest(one.getKey(), one.getValue(), now));
     for (String node : older) {
       records.remove(node);
-      if (own.removeReader(node)) { // Else it may still wait for Serf's key, at its first start.
+      // A node that was never a reader may be starting for the first time and still waiting for Serf's key.
+      if (own.removeReader(node)) {
         unread.put(node, now - MAX_SETTLE_NANOS);
         isUnsaved = true;
       }
@@ -812,7 +890,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     return catalog.node(node).map(records::isMissing).orElse(false);
   }
 
-  /** Returns any other node that keeps records; empty if none is known. */
+  /**
+   * Returns a random other node that is known to keep service records; empty if there is none.
+   */
   private String otherThan(String node) {
     List<String> others = new ArrayList<>(own.readers());
     records.all().forEach(record -> others.add(record.node()));
@@ -820,7 +900,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     return others.isEmpty() ? "" : others.get(random.nextInt(others.size()));
   }
 
-  /** Writes the files some time after a change, as more changes may follow. */
+  /**
+   * Writes the record files after a delay that batches changes. Returns the nanoseconds until the write is due.
+   */
   private long save(long now) {
     if (!isUnsaved) {
       return WorkerThread.NEVER;
@@ -847,7 +929,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     files.write(records, present);
   }
 
-  /** Ends the thread, and writes what has changed. */
+  /**
+   * Stops the worker thread and saves pending changes.
+   */
   @Override
   public void close() {
     worker.close();

@@ -29,15 +29,15 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * What a node keeps of records in its configuration directory: its own one with the secret, and a
- * file for the copy of each. So a restart asks nobody, and commands see what the agent sees. Used
- * by one thread.
+ * Persists service records in the configuration directory: this node's record with its secret, and one file for each copy. A restarted daemon therefore needs no requests, and commands see the same services as the daemon. Confined to one thread.
  */
 class RecordFiles {
   private static final String FOLDER = "records";
   private static final int MAX_BYTES = 2 * NodeRecord.MAX_SIZE;
 
-  /** How long the record of a node that is gone is kept: it may return. */
+  /**
+   * How long the record of a departed node is kept in case the node returns.
+   */
   private static final Duration MAX_AGE = Duration.ofDays(30);
 
   private final FileStore store;
@@ -48,7 +48,9 @@ class RecordFiles {
   /** The hashes of the records in the files. */
   private final Map<String, String> written = new HashMap<>();
 
-  /** The files as they were when they were read. */
+  /**
+   * The fingerprint of each file when it was last read.
+   */
   private final Map<Path, FileFingerprint> read = new HashMap<>();
 
   RecordFiles(FileStore store, Path confDir, System.Logger log) {
@@ -63,16 +65,17 @@ class RecordFiles {
     return confDir.resolve(StateFile.FOLDER).resolve(FOLDER);
   }
 
-  /** Returns the own record as an earlier process has kept it. */
+  /**
+   * Loads this node's record as a previous process saved it.
+   */
   OwnRecord own(RandomGenerator random) {
     return own.read(
         new OwnRecord(JsonObject.EMPTY, random), saved -> new OwnRecord(saved.asObject(), random));
   }
 
   /**
-   * Keeps the own record.
-   *
-   * @param isUrgent whether not to wait for the disk, until the next call
+   * Saves this node's record.
+   * @param isUrgent true to skip syncing to disk, which a later call does
    */
   void keep(OwnRecord record, boolean isUrgent) {
     if (isUrgent) {
@@ -82,7 +85,9 @@ class RecordFiles {
     }
   }
 
-  /** Reads all copies; the next time, those that have changed. */
+  /**
+   * Loads all copies on the first call, and the changed ones on later calls.
+   */
   void read(NodeRecords into) {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*.json")) {
       for (Path file : files) {
@@ -114,11 +119,8 @@ class RecordFiles {
   }
 
   /**
-   * Writes the copies that have changed, and removes the others, and those of nodes that are gone
-   * for long. Does not wait for the disk: after a crash of the machine, their nodes are asked
-   * again.
-   *
-   * @param present the members of the cluster now
+   * Writes the changed copies, and deletes the files of removed copies and of nodes that have been gone for a long time. The files are not synced to disk; after a machine crash, the records are requested again.
+   * @param present the current members of the cluster
    */
   void write(NodeRecords records, Set<String> present) {
     Set<String> removed = new HashSet<>(written.keySet());

@@ -10,7 +10,9 @@ import java.util.zip.Inflater;
 
 /** The content of a direct message: a JSON object, compressed by raw deflate. Stateless. */
 final class RecordMessage {
-  /** The largest record, with the names and marks around its texts. */
+  /**
+   * Maximum size of a decompressed message: the largest record plus its JSON framing.
+   */
   private static final int MAX_BYTES = NodeRecord.MAX_SIZE + (1 << 16);
 
   private RecordMessage() {}
@@ -21,7 +23,8 @@ final class RecordMessage {
       byte[] text = json.canonical();
       deflater.setInput(text);
       deflater.finish();
-      byte[] bytes = new byte[text.length + 64]; // Text never grows by more.
+      // This is enough for any text, which never grows by more.
+      byte[] bytes = new byte[text.length + 64];
       int length = deflater.deflate(bytes);
       while (!deflater.finished()) {
         bytes = Arrays.copyOf(bytes, 2 * bytes.length);
@@ -34,9 +37,8 @@ final class RecordMessage {
   }
 
   /**
-   * Returns the text of what {@link #write} returned, or its first {@link #MAX_BYTES} bytes.
-   *
-   * @throws IllegalArgumentException if it is something else
+   * Decompresses the result of {@link #write}, truncating it at {@link #MAX_BYTES} bytes.
+   * @throws IllegalArgumentException if the message is not valid deflate data
    */
   static byte[] text(byte[] message) {
     Inflater inflater = new Inflater(/* nowrap= */ true);
@@ -65,9 +67,9 @@ final class RecordMessage {
   }
 
   /**
-   * Reads such a text.
-   *
-   * @throws JsonException if it is something else, or longer than a record can be
+   * Parses a decompressed message.
+   * @throws JsonException if the text is not a JSON object
+   * @throws IllegalArgumentException if the text was truncated at the size limit
    */
   static JsonObject read(byte[] text) {
     if (text.length == MAX_BYTES) {

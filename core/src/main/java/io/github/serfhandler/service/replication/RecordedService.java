@@ -12,14 +12,12 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * What the record of a node says about one of its services, beyond its place. Immutable.
- *
- * @param isInTags whether the tags of the node name it, too: then people can change it there
- * @param reason why it is in this state, in one line; empty if it works
- * @param since when the state began, in seconds since 1970; 0 if that is unknown
- * @param metadata what its application has registered
- * @param share names the local user who has registered it without a token; empty for all others.
- *     Other nodes do not get it
+ * The entry for one service in a node's service record, without its endpoint. Immutable.
+ * @param isInTags whether the node's Serf tags also list the service, in which case operators can change it there
+ * @param reason why the service is in this state, in one line; empty if it is healthy
+ * @param since when the state began, in seconds since 1970; 0 if unknown
+ * @param metadata the metadata that the application registered
+ * @param share identifies the local user who registered the service without a token; otherwise empty. It is not sent to other nodes
  */
 public record RecordedService(
     State state,
@@ -28,7 +26,9 @@ public record RecordedService(
     long since,
     InstanceMetadata metadata,
     String share) {
-  /** The longest reason, in characters. */
+  /**
+   * Maximum length of a reason, in characters.
+   */
   public static final int MAX_REASON = 200;
 
   private static final String STATE = "state";
@@ -36,10 +36,14 @@ public record RecordedService(
   private static final String REASON = "reason";
   private static final String SINCE = "since";
 
-  /** Whether a service is in use. */
+  /**
+   * The state of a service, which determines whether it is in rotation.
+   */
   public enum State {
     WORKS,
-    /** In use, though a check warns. */
+    /**
+     * In rotation, although a check has the status warning.
+     */
     WARNS,
     FAILS,
     /** Out of rotation, and excluded from fail-open. */
@@ -48,7 +52,9 @@ public record RecordedService(
 
     private static final State[] ALL = values();
 
-    /** Returns whether nobody uses the service. */
+    /**
+     * Returns whether the service is out of rotation.
+     */
     public boolean isDown() {
       return compareTo(FAILS) >= 0;
     }
@@ -57,7 +63,9 @@ public record RecordedService(
       return name().toLowerCase(Locale.ROOT);
     }
 
-    /** An unknown state of a later version is one that does not work. */
+    /**
+     * Parses a state. An unknown state from a newer release is treated as failing.
+     */
     private static State of(String word) {
       for (State one : ALL) {
         if (one.word().equals(word)) {
@@ -68,23 +76,31 @@ public record RecordedService(
     }
   }
 
-  /** Creates one that belongs to no local user. */
+  /**
+   * Creates an entry that is not attributed to a local user.
+   */
   public RecordedService(
       State state, boolean isInTags, String reason, long since, InstanceMetadata metadata) {
     this(state, isInTags, reason, since, metadata, "");
   }
 
-  /** Returns the same in the share of a local user. */
+  /**
+   * Returns a copy that is attributed to a local user.
+   */
   public RecordedService of(String user) {
     return new RecordedService(state, isInTags, reason, since, metadata, user);
   }
 
-  /** Returns the same with other metadata. */
+  /**
+   * Returns a copy with other metadata.
+   */
   RecordedService with(InstanceMetadata other) {
     return new RecordedService(state, isInTags, reason, since, other, share);
   }
 
-  /** Returns whether nobody has to know the difference to an earlier state: only words differ. */
+  /**
+   * Returns whether two entries are equal except for their reason and local user. Such a difference is not replicated.
+   */
   boolean isLike(RecordedService other) {
     return state == other.state
         && isInTags == other.isInTags
@@ -101,7 +117,9 @@ public record RecordedService(
     return new String(json.canonical(), UTF_8);
   }
 
-  /** Reads what another node has written; ignores what is not as it should be. */
+  /**
+   * Parses an entry written by another node, ignoring invalid fields.
+   */
   static RecordedService parse(String text) {
     JsonObject json = JsonValue.parse(text).asObject();
     State state = State.of(text(json, STATE));

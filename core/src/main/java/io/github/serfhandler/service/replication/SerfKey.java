@@ -40,7 +40,9 @@ public final class SerfKey {
   /** A burst of messages shares one ping. */
   private static final long CONFIRMED_NANOS = Duration.ofMillis(20).toNanos();
 
-  /** Bounds the work for a list of keys, to which any member can add. */
+  /**
+   * Maximum number of keys to try. Any member can add keys to the list, so the work must be bounded.
+   */
   private static final int MAX_CANDIDATES = 1000;
 
   /** Pings an agent. */
@@ -171,7 +173,8 @@ public final class SerfKey {
     try {
       key = Base64.getDecoder().decode(text);
     } catch (IllegalArgumentException e) {
-      key = new byte[0]; // The message would have a part of the key.
+      // Discard the exception, because its message would contain part of the key.
+      key = new byte[0];
     }
     if (key.length != 16 && key.length != 24 && key.length != 32) {
       throw new IllegalArgumentException("it has no valid key");

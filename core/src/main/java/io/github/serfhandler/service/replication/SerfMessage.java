@@ -13,17 +13,13 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Serf's queries and user events as bytes for a member's Serf port. Stateless.
- *
- * <p>A query is a {@code messageQuery} ({@code serf/messages.go}). It has the flag "no broadcast",
- * "used to selectively send queries to individual members", and no time for an answer, so that no
- * member sends one. A {@code messageUserEvent} has no such flag; members drop those that they have
- * got before. Both travel as {@code userMsg} of memberlist ({@code net.go}, {@code security.go}),
- * in one packet or over a connection. Serf reads maps by the names of their members, and strings in
- * MessagePack's old format in all its versions (0.8 to 0.11).
+ * Encodes Serf queries and user events in the wire format of a member's Serf port. Stateless.
+ * <p>A query is a {@code messageQuery} ({@code serf/messages.go}). It has the flag "no broadcast", which is "used to selectively send queries to individual members", and no timeout, so that no member responds. A {@code messageUserEvent} has no such flag; members drop events that they have already received. Both are sent as a memberlist {@code userMsg} ({@code net.go}, {@code security.go}), in one UDP packet or over TCP. All Serf versions (0.8 to 0.11) decode maps by field name and accept strings in MessagePack's old format.
  */
 final class SerfMessage {
-  /** What memberlist itself puts into a packet at most ({@code UDPBufferSize}). */
+  /**
+   * The maximum packet size that memberlist itself uses ({@code UDPBufferSize}).
+   */
   static final int MAX_PACKET = 1400;
 
   private static final int USER_EVENT = 3; // messageUserEventType
@@ -50,12 +46,11 @@ final class SerfMessage {
         - NONCE
         - TAG
         - empty
-        - 2; // Its length takes 2 more.
+        - 2; // The length prefix of a large payload takes 2 more bytes.
   }
 
   /**
-   * Returns a query. Members ignore one that they have got before, which has the same time and ID.
-   *
+   * Encodes a query. Members ignore a duplicate, which is a query with the same time and ID.
    * @param time a Lamport time
    */
   static byte[] query(String name, byte[] payload, long time) {
@@ -67,7 +62,9 @@ final class SerfMessage {
     return out.string("Payload").oldRaw(payload).toByteArray();
   }
 
-  /** Returns a user event as its sender has broadcast it. */
+  /**
+   * Encodes a user event as its original sender broadcast it.
+   */
   static byte[] userEvent(UserEvent event) {
     MsgpackWriter out = start(USER_EVENT, 3);
     out.string("LTime").uint64(event.ltime());
@@ -76,9 +73,8 @@ final class SerfMessage {
   }
 
   /**
-   * Returns the packet with a message.
-   *
-   * @param key the key of the cluster; empty if it has none
+   * Wraps a message for sending as a UDP packet.
+   * @param key the cluster's encryption key; empty if the cluster is not encrypted
    */
   static byte[] packet(byte[] message, byte[] key) {
     byte[] content =
@@ -86,14 +82,18 @@ final class SerfMessage {
     return key.length == 0 ? content : encrypted(content, key, new byte[0]);
   }
 
-  /** Returns what a connection carries instead, for a message of any length. */
+  /**
+   * Wraps a message of any length for sending over TCP.
+   */
   static byte[] stream(byte[] message, byte[] key) {
     byte[] head = start(USER_MESSAGE, 1).string("UserMsgLen").uint64(message.length).toByteArray();
     return framed(
         ByteBuffer.allocate(head.length + message.length).put(head).put(message).array(), key);
   }
 
-  /** Returns memberlist's ping for a connection. The agent responds under its primary key. */
+  /**
+   * Encodes memberlist's TCP ping. The Serf agent encrypts its response with its primary key.
+   */
   static byte[] ping(byte[] key) {
     return framed(start(PING, 1).string("SeqNo").unsigned(0).toByteArray(), key);
   }
@@ -146,7 +146,8 @@ final class SerfMessage {
           .put(sealed)
           .array();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("AES-GCM is missing", e); // Each Java has it.
+      // Every Java runtime provides AES-GCM.
+      throw new IllegalStateException("AES-GCM is missing", e);
     }
   }
 

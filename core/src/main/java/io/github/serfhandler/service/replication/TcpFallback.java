@@ -35,7 +35,9 @@ import java.util.random.RandomGenerator;
 final class TcpFallback {
   private static final int UDP_ATTEMPTS = 2;
 
-  /** Between the requests of one probe. */
+  /**
+   * Interval between the requests of one probe.
+   */
   private static final long PAUSE_NANOS = Duration.ofMillis(500).toNanos();
 
   private static final long MIN_INTERVAL_NANOS = Duration.ofSeconds(30).toNanos();

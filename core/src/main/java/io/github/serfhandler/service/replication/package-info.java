@@ -1,6 +1,5 @@
 /**
- * What the services of a node are, as one record that only this node writes, and how it reaches the
- * other nodes: by messages straight to their Serf agents.
+ * Replicates service records. Each node lists its services in one record that only it writes, and sends the record to other nodes in direct messages to their Serf agents.
  */
 @NullMarked
 package io.github.serfhandler.service.replication;

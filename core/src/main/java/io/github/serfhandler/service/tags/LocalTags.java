@@ -23,14 +23,13 @@ import org.jspecify.annotations.Nullable;
 /** Changes the tags of the local Serf agent that describe its services. Stateless. */
 public final class LocalTags {
   /**
-   * The lock that orders the changes: Serf replaces a tag as a whole, so two processes that read it
-   * at the same time would lose a change. Only who can write the configuration directory can hold
-   * it. A user without such a directory has a lock for his own commands alone, see {@link
-   * #ownLock}.
+   * The lock file that serializes tag changes. Serf replaces a tag as a whole, so concurrent read-modify-write cycles would lose a change. Only users who can write to the configuration directory can take this lock. Other users have a lock for their own commands only; see {@link #ownLock}.
    */
   private static final String LOCK = "tags.lock";
 
-  /** Several processes may wait, and Serf can take 5 s for the change of each. */
+  /**
+   * Maximum wait for the lock. Several processes may be queued, and Serf can take 5 s for each change.
+   */
   private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(30);
 
   /** The tags before and after a change. Immutable. */
@@ -39,13 +38,12 @@ public final class LocalTags {
   private LocalTags() {}
 
   /**
-   * Reads the tags, and sets what the change makes of them. Does nothing if it changes nothing.
-   *
+   * Reads the tags, applies a function to them and sets the result, all under a lock. Nothing is set if the tags are unchanged.
    * @param confDir the configuration directory; null for none
-   * @param warnings receives a line if another process keeps the lock
-   * @throws io.github.serfhandler.client.SerfException if the agent does not answer
+   * @param warnings receives a message if another process does not release the lock
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
-  @SuppressWarnings("try") // The lock is only held.
+  @SuppressWarnings("try") // The body does not reference the lock.
   public static Change change(
       SerfClient client,
       @Nullable Path confDir,
@@ -69,7 +67,7 @@ public final class LocalTags {
       Path file = folder != null && Files.isWritable(folder) ? folder.resolve(LOCK) : ownLock();
       FileChannel channel = Directories.open(file, "rw-------", Set.of(StandardOpenOption.WRITE));
       if (file.equals(ownLock()) && !Files.getOwner(file).equals(user())) {
-        channel.close(); // Another user made it, and could keep the lock.
+        channel.close(); // Another user created the file and could hold the lock indefinitely.
         return null;
       }
       Optional<FileLock> lock = FileLock.acquire(channel, LOCK_TIMEOUT);
@@ -80,11 +78,13 @@ public final class LocalTags {
       }
       return lock.orElse(null);
     } catch (IOException e) {
-      return null; // It belongs to somebody else.
+      return null; // The lock file belongs to another user.
     }
   }
 
-  /** Returns the lock that only orders the commands of this user. */
+  /**
+   * Returns the lock file that serializes only the commands of the current user.
+   */
   private static Path ownLock() throws IOException {
     return Path.of(
         System.getProperty("java.io.tmpdir", "/tmp"), "serf-handler-" + user().getName() + ".lock");

@@ -21,37 +21,32 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The tags that a node should have. Computed from its present tags, its services and the drained
- * ones alone, so earlier plans and restarts do not matter. Immutable.
- *
- * <p>A service enters the tag {@code svc} after its first result and stays while it is registered;
- * while it is out of use it is also in {@link ServiceTags#DOWN down}. Entries of others stay as
- * they are, except that a service that works is not {@link ServiceTags#DOWN down}. If all instances
- * are down, nodes use them nevertheless, but not those that have never worked or that {@link
- * io.github.serfhandler.service.registry.FailOpenPolicy} excludes. Until such a service is in
- * rotation, it is also in {@link ServiceTags#STARTING}, if there is space.
- *
- * <p>The plan fits into Serf's 512 bytes if the present tags do. Where space is short, it is given
- * in this order: to say that an announced service is down; to services that are announced already;
- * to new ones. For one that works, services whose checks fail give way, and for one of the settings
- * or of who has the token also what any local user has registered. Example: an application that
- * crashes and returns at another port each time never runs out of space.
- *
- * @param own the entries that belong to serf-handler then
- * @param missing the services that cannot be announced, or their states
- * @param problem why, and how to fix it; otherwise empty
+ * The Serf tags that a node should have. A plan is computed only from the current tags, the services and the drains, so earlier plans and restarts do not affect it. Immutable.
+ * <p>A service enters the tag {@code svc} after its first check result and stays there while it is registered. While it is out of rotation, it is also in {@link ServiceTags#DOWN down}. Entries added by others are left unchanged, except that a healthy service is removed from {@link ServiceTags#DOWN down}. If all instances of a service are down, consumers fail open, but not to instances that have never been healthy or that {@link io.github.serfhandler.service.registry.FailOpenPolicy} excludes. Until such an instance is in rotation, it is also in {@link ServiceTags#STARTING}, if there is space.
+ * <p>The plan fits into Serf's 512 bytes if the current tags do. Scarce space is allocated in this order: marking announced services as down, services that are already announced, new services. A healthy service evicts services whose checks fail. If it comes from the settings or from a token holder, it also evicts services registered by unprivileged users. For example, an application that keeps crashing and restarting on a new port never runs out of space.
+ * @param own the entries that serf-handler manages once the plan is applied
+ * @param missing the services that cannot be announced, or whose state cannot be
+ * @param problem why services are missing, and how to fix it; otherwise empty
  */
 public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, String problem) {
   private static final int MAX_LISTED = 2;
 
-  /** What is known about a service. */
+  /**
+   * The state to announce for a service.
+   */
   public enum State {
-    /** Not checked yet, so that it is not announced either. */
+    /**
+     * The service has no check result yet and is therefore not announced.
+     */
     PENDING,
     WORKS,
-    /** Out of use, and it will come back. */
+    /**
+     * Out of rotation, but expected to return.
+     */
     OUT,
-    /** Out of use because of its checks: one that works may take its space. */
+    /**
+     * Out of rotation because its checks fail. A healthy service may evict it from the tags.
+     */
     FAILED;
 
     public boolean isDown() {
@@ -60,17 +55,18 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
   }
 
   /**
-   * A service with its state. Immutable.
-   *
-   * @param service with its product, unless the node has none
-   * @param isTrusted whether nobody without a token has registered it
+   * A service to be announced, with its state. Immutable.
+   * @param service the service with its product, unless the node has none
+   * @param isTrusted whether the service comes from the settings or a trusted client
    */
   public record Candidate(LocalService service, State state, boolean isTrusted) {
     boolean isOut() {
       return state.isDown();
     }
 
-    /** Returns whether this one leaves the tags if the other one has no space there. */
+    /**
+     * Returns whether this service is evicted from the tags if the other one does not fit.
+     */
     private boolean givesWayTo(Candidate other) {
       return other.state == State.WORKS
           && (state == State.FAILED || (state == State.WORKS && !isTrusted && other.isTrusted));
@@ -78,16 +74,12 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
   }
 
   /**
-   * Makes the plan.
-   *
-   * @param own the entries of the present tags that serf-handler has added
-   * @param drained entries of services that are out of service too, also of those that others
-   *     announce; {@link LocalServices#ALL} for all
-   * @param hasRecord whether other nodes see all services in the record of this one, whatever has
-   *     space in the tags
-   * @param isNewList whether a product that only a removed service had may leave the tags. It stays
-   *     otherwise, unless space is needed: an application that restarts finds its configuration
-   * @param spare the bytes that new services leave to other tags
+   * Computes a plan.
+   * @param own the entries of the current tags that serf-handler has added
+   * @param drained entries of additional services to mark as down, including services announced by others; {@link LocalServices#ALL} for all
+   * @param hasRecord whether other nodes see all services in this node's service record, regardless of what fits into the tags
+   * @param isNewList whether a product used only by a removed service may be dropped from the tags. Otherwise it stays unless the space is needed, so that a restarting application still finds its configuration
+   * @param spare the bytes that new services must leave free for other tags
    */
   public static TagPlan of(
       ServiceTags found,
@@ -120,7 +112,8 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
     Set<String> starting = starting(present, own, wanted);
     TagPlan plan = fit(present, own, wanted, drained, limit);
     List<String> left = new ArrayList<>();
-    List<Candidate> leaving = new ArrayList<>(); // What leaves only if that makes a place.
+    // Candidates that are evicted only if that frees enough space.
+    List<Candidate> leaving = new ArrayList<>();
     for (Candidate one : plan.inOrderOfLeaving(services)) {
       if (own.services().contains(one.service().toString()) && plan.isNeededBy(one, services)) {
         leaving.add(one);
@@ -158,14 +151,15 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
         problem);
   }
 
-  /** Returns the same with another value of the tag with the hash of the node's record. */
+  /**
+   * Returns a copy with another service record hash in the tags.
+   */
   public TagPlan withRecord(String hash) {
     return new TagPlan(tags.with(Node.RECORD, hash), own, missing, problem);
   }
 
   /**
-   * Returns the services that may leave, if some are missing: those that fail, first other
-   * instances of a missing one, then those that work, the newest first.
+   * Returns the eviction candidates if any service is missing. Failed instances of a missing service come first, then other failed services, then the rest; within each group, the newest comes first.
    */
   private List<Candidate> inOrderOfLeaving(List<Candidate> services) {
     if (missing.isEmpty()) {
@@ -183,14 +177,18 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
     return leaving;
   }
 
-  /** Returns how many services that work have no space. */
+  /**
+   * Returns the number of healthy services that do not fit.
+   */
   private long missingWorking(List<Candidate> services) {
     return services.stream()
         .filter(one -> one.state() == State.WORKS && missing.contains(one.service().toString()))
         .count();
   }
 
-  /** Returns whether a service is missing for which this one leaves. */
+  /**
+   * Returns whether a missing service is entitled to evict this candidate.
+   */
   private boolean isNeededBy(Candidate one, List<Candidate> services) {
     return !missing.contains(one.service().toString())
         && services.stream()
@@ -198,7 +196,9 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
                 other -> one.givesWayTo(other) && missing.contains(other.service().toString()));
   }
 
-  /** Returns the services that are out of use and have not been in use since they were added. */
+  /**
+   * Returns the services that are out of rotation and have not been in rotation since they were added.
+   */
   private static Set<String> starting(
       ServiceTags present, ManagedTags own, Map<String, Boolean> wanted) {
     Set<String> known = new HashSet<>(own.services());
@@ -215,10 +215,9 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
   }
 
   /**
-   * Returns the tags for services that are all announced if there is space.
-   *
+   * Returns a plan that announces as many of the services as fit.
    * @param wanted whether each service is down, by its entry in the tag {@code svc}
-   * @param limit the size up to which new ones are added
+   * @param limit the tag size up to which new services are added
    */
   private static TagPlan fit(
       ServiceTags found,
@@ -243,7 +242,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
     Set<String> known = new HashSet<>();
     tags.node().services().forEach(service -> known.addAll(ManagedTags.entries(service)));
     for (String entry : entries) {
-      // Reading the tags for each of many services that have no space would take long.
+      // Skip early, because parsing the tags for each of many services that do not fit would be slow.
       if (!missing.isEmpty()
           && !known.contains(entry)
           && Node.encodedSize(tags.all()) + entry.length() >= limit) {
@@ -261,7 +260,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
       if (Node.encodedSize(next.all()) <= (known.contains(entry) ? Node.MAX_TAG_BYTES : limit)) {
         tags = next;
       } else {
-        // If there is no space to say that it is down, nobody may see it either.
+        // If there is no space to mark the service as down, it must not be announced at all.
         tags =
             tags.removeIf(
                 ServiceTags.SVC, one -> one.equals(entry) && own.services().contains(one));
@@ -269,7 +268,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
         missing.add(entry);
       }
     }
-    // That a new one that fails has no space is no problem.
+    // A new, failing service that does not fit is not reported as a problem.
     List<String> told =
         missing.stream()
             .filter(entry -> known.contains(entry) || !wanted.getOrDefault(entry, true))
@@ -294,9 +293,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
   }
 
   /**
-   * Returns whether an entry of {@link ServiceTags#DOWN down} must be removed. That of another
-   * owner must if all its services are known to work: its owner may be a serf-handler whose files
-   * were lost.
+   * Returns whether an entry of {@link ServiceTags#DOWN down} must be removed. An entry added by someone else is removed if all its services are known to be healthy, because it may come from a serf-handler whose state files were lost.
    */
   private static boolean isOver(
       String entry, ManagedTags own, ServiceTags tags, Collection<String> wanted, Set<String> out) {
@@ -317,7 +314,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
     largest.sort(Comparator.comparingInt(tag -> -Node.encodedSize(Map.ofEntries(tag))));
     List<String> sizes = new ArrayList<>();
     for (Map.Entry<String, String> tag : largest) {
-      // Without the two bytes that each map has.
+      // Subtract the two bytes of overhead that every map has.
       sizes.add(SafeText.escape(tag.getKey()) + " " + (Node.encodedSize(Map.ofEntries(tag)) - 2));
     }
     return "cannot announce %s: the tags of this node would take %d bytes, and Serf allows %d (%s); %s"

@@ -38,24 +38,19 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The files of a tree {@code PRODUCT/KEY.json}, {@code .yml} or {@code .yaml} at one moment,
- * without their contents. Confined to one thread.
- *
- * <p>Names that begin with a dot, other endings and deeper directories are ignored. They may be as
- * many as they like, see {@link FolderNames}. A link counts as its target if that is in the tree: a
- * Kubernetes ConfigMap consists of such links.
- *
- * <p>A product that cannot be read, or has too many files, does not concern the others: it is
- * {@link #unreadable}, and the nodes keep its keys. If all products together have too many files,
- * new ones of the largest product are left out. For example, somebody adds the folder {@code
- * fixtures} with 50,000 JSON files: the keys of {@code shop} are followed as before. And if {@code
- * shop} itself has one file too many, that one waits until others are gone.
+ * A snapshot of the files {@code PRODUCT/KEY.json}, {@code .yml} or {@code .yaml} in a directory tree, without their contents. Confined to one thread.
+ * <p>Names that begin with a dot, other extensions and deeper directories are ignored, and there may be any number of them; see {@link FolderNames}. A symbolic link is followed if its target is inside the tree, because a Kubernetes ConfigMap consists of such links.
+ * <p>A product that cannot be read or has too many files does not affect the others: it is {@link #unreadable}, and the nodes keep its keys. If all products together have too many files, new files of the largest product are left out. For example, if someone adds the directory {@code fixtures} with 50,000 JSON files, the keys of {@code shop} are synced as before. If {@code shop} itself has one file too many, that file is left out until others are removed.
  */
 final class DirectoryScan {
-  /** Maximum number of names that are reported as no keys; nobody reads more. */
+  /**
+   * Maximum number of skipped names that are reported.
+   */
   private static final int MAX_SKIPPED = 1000;
 
-  /** How many folders of a product, and how many names in them, are looked at for a hint. */
+  /**
+   * Maximum number of a product's subdirectories that are searched for misplaced files. The next constant limits the names examined in each.
+   */
   private static final int MAX_FOLDERS = 20;
 
   private static final int MAX_LOOKED = 100;
@@ -64,7 +59,9 @@ final class DirectoryScan {
 
   private static final String RULE = "files must be named PRODUCT/KEY.json, .yml or .yaml";
 
-  /** Endings of configuration that other programs read. */
+  /**
+   * File extensions of configuration formats that are not supported.
+   */
   static final Set<String> OTHER_FORMATS =
       Set.of(
           ".cfg",
@@ -79,10 +76,9 @@ final class DirectoryScan {
           ".xml");
 
   /**
-   * A key.
-   *
-   * @param file the file, without links
-   * @param problem why it cannot be used, one line; empty if it can
+   * The file of one key.
+   * @param file the path, with symbolic links resolved
+   * @param problem why the file cannot be used, in one line; empty if it can
    */
   record Item(Key key, ValueFormat format, Path file, FileFingerprint fingerprint, String problem) {
 
@@ -92,8 +88,7 @@ final class DirectoryScan {
 
     /**
      * Reads the file.
-     *
-     * @return empty if it has changed since the scan
+     * @return empty if the file has changed since the scan
      */
     Optional<byte[]> read() throws IOException, InterruptedException {
       if (!isUnchanged()) {
@@ -111,36 +106,56 @@ final class DirectoryScan {
       }
     }
 
-    /** Returns whether this is the file of the scan: a named pipe, for example, is never opened. */
+    /**
+     * Returns whether the path still refers to the scanned file. This check ensures, for example, that a named pipe is never opened.
+     */
     boolean isUnchanged() {
       return FileFingerprint.withStatusTime(file, LinkOption.NOFOLLOW_LINKS).equals(fingerprint);
     }
   }
 
-  /** The keys by name. */
+  /**
+   * The file of each key.
+   */
   final SortedMap<Key, Item> items = new TreeMap<>();
 
-  /** What looks like configuration and is no key, with the reason. */
+  /**
+   * Files that look like configuration but are not keys, each with the reason.
+   */
   final SortedMap<String, String> skipped = new TreeMap<>();
 
-  /** Files in folders of products, where nobody reads them. */
+  /**
+   * Files in subdirectories of products, which are not read.
+   */
   final SortedSet<String> tooDeep = new TreeSet<>();
 
-  /** Files of products that are configuration in another format. */
+  /**
+   * Files of products that are in an unsupported configuration format.
+   */
   final SortedSet<String> otherFormats = new TreeSet<>();
 
-  /** The products whose files are unknown, with the reason. */
+  /**
+   * The products whose files could not be listed completely, each with the reason.
+   */
   final SortedMap<String, String> unreadable = new TreeMap<>();
 
-  /** The directories of the root that have no file of a key. */
+  /**
+   * The top-level directories that contain no key file.
+   */
   final List<Path> withoutKeys = new ArrayList<>();
 
-  /** What is known from the last scan. */
+  /**
+   * The results of the previous scan.
+   */
   interface Known {
-    /** Returns whether the key was there. */
+    /**
+     * Returns whether the previous scan found the key.
+     */
     boolean contains(Key key);
 
-    /** Returns the key as it was, if nobody has to look whether its file has changed. */
+    /**
+     * Returns the previous item for a key, if its file does not need to be checked for changes.
+     */
     Optional<Item> unchanged(Key key);
   }
 
@@ -159,7 +174,9 @@ final class DirectoryScan {
 
   private final Path root;
 
-  /** The products whose folders have the same names as in the last scan. */
+  /**
+   * The products whose directories have the same entries as in the previous scan.
+   */
   private final Set<String> unchanged = new HashSet<>();
 
   private DirectoryScan(Path root) throws SourceException {
@@ -173,10 +190,9 @@ final class DirectoryScan {
 
   /**
    * Scans a tree.
-   *
    * @param maxKeys maximum number of keys
-   * @param known the keys of the last scan
-   * @param folders remembers the names in large directories from scan to scan
+   * @param known the results of the previous scan
+   * @param folders caches the entries of large directories between scans
    * @throws SourceException if the root cannot be read
    */
   static DirectoryScan of(Path root, int maxKeys, Known known, FolderNames folders)
@@ -193,7 +209,7 @@ final class DirectoryScan {
         List<Path> files = scan.files(entry, 2 * maxKeys, folders);
         products.put(name(entry), files);
         count += files.size();
-        while (count > 2 * maxKeys) { // So that the names need little memory.
+        while (count > 2 * maxKeys) { // Trim early to bound the memory for file names.
           count -= scan.leaveOut(count, largest(products), maxKeys, key -> false);
         }
       }
@@ -207,7 +223,8 @@ final class DirectoryScan {
     products.forEach((product, files) -> files.forEach(file -> scan.add(product, file, known)));
     if (scan.items.isEmpty()) {
       requireCheckedOut(root);
-      if (!Files.isExecutable(scan.root)) { // Its names can be listed, but nothing can be opened.
+      // The directory can be listed, but its files cannot be opened.
+      if (!Files.isExecutable(scan.root)) {
         throw unreadable(root, new AccessDeniedException(root.toString()));
       }
     }
@@ -221,10 +238,12 @@ final class DirectoryScan {
     }
   }
 
-  /** Whether an entry of the root can be a product, or should be in one. */
+  /**
+   * Returns whether a top-level entry may be a product directory or a misplaced configuration file.
+   */
   private static boolean isFileOrFolder(Path entry) {
     return isConfiguration(entry)
-        // A link to nothing may have led to a product.
+        // A dangling link may have pointed to a product.
         || Files.isDirectory(entry)
         || (Files.isSymbolicLink(entry) && !Files.exists(entry));
   }
@@ -247,12 +266,15 @@ final class DirectoryScan {
     return isKey;
   }
 
-  /** Returns the files of a product that may be keys; none if it cannot be read. */
+  /**
+   * Returns the files of a product that may be keys; an empty list if the product cannot be read.
+   */
   private List<Path> files(Path entry, int maxKeys, FolderNames folders) {
     try {
       List<Path> below = new ArrayList<>();
       List<Path> files = folders.list(target(entry), file -> isKey(entry, file, below), maxKeys);
-      if (!files.isEmpty()) { // Else it is no product, but for example the folder of a program.
+      // A directory without keys is not a product but, for example, a program's directory.
+      if (!files.isEmpty()) {
         below.forEach(this::lookDeeper);
       } else {
         withoutKeys.add(entry);
@@ -267,8 +289,7 @@ final class DirectoryScan {
     } catch (FolderNames.TooManyException e) {
       unreadable.put(name(entry), "has more than " + maxKeys + " files" + REMEDY);
     } catch (IOException e) {
-      // A directory that is being removed is no problem, a link to nothing is one. A directory that
-      // can be no product, such as lost+found, is nobody's concern.
+      // A directory that is being removed is not a problem, but a dangling link is. A directory that cannot be a product, such as lost+found, is ignored.
       boolean isGone = e instanceof NoSuchFileException && !Files.isSymbolicLink(entry);
       if (!isGone && NameRules.isLegal(name(entry))) {
         unreadable.put(name(entry), problem(e));
@@ -277,9 +298,11 @@ final class DirectoryScan {
     return List.of();
   }
 
-  /** Notes a file in a folder of a product that looks like a key. */
+  /**
+   * Records a file that looks like a key in a subdirectory of a product.
+   */
   private void lookDeeper(Path folder) {
-    // With "." this does not block if there is a pipe.
+    // Appending "." avoids blocking if the path is a named pipe.
     try (DirectoryStream<Path> files = Files.newDirectoryStream(folder.resolve("."))) {
       int left = MAX_LOOKED;
       for (Path file : files) {
@@ -291,7 +314,7 @@ final class DirectoryScan {
         }
       }
     } catch (IOException | DirectoryIteratorException e) {
-      return; // It is a file, or nobody may read it.
+      return; // The path is not a directory, or is not readable.
     }
   }
 
@@ -300,7 +323,9 @@ final class DirectoryScan {
         products.entrySet(), Comparator.comparingInt(product -> product.getValue().size()));
   }
 
-  /** Leaves out so many files of a product, new ones first, and returns how many it had. */
+  /**
+   * Drops up to {@code surplus} files of a product, new files first, and returns how many were dropped.
+   */
   private int leaveOut(
       int surplus, Map.Entry<String, List<Path>> product, int maxKeys, Predicate<Key> isFollowed) {
     List<Path> files = product.getValue();
@@ -364,7 +389,9 @@ final class DirectoryScan {
     }
   }
 
-  /** Returns the target of a link in the tree, and anything else as it is. */
+  /**
+   * Resolves a symbolic link, whose target must be inside the tree. Other paths are returned unchanged.
+   */
   private Path target(Path entry) throws IOException {
     if (!Files.isSymbolicLink(entry)) {
       return entry;
@@ -378,8 +405,7 @@ final class DirectoryScan {
   }
 
   /**
-   * Looks for one key.
-   *
+   * Looks up the file of one key.
    * @throws SourceException if its product cannot be read
    */
   static Optional<Item> find(Path root, Key key) throws SourceException {
@@ -387,7 +413,7 @@ final class DirectoryScan {
     Path product = scan.root.resolve(key.product());
     try {
       Path folder = scan.target(product);
-      // With "." this does not block if there is a pipe.
+      // Appending "." avoids blocking if the path is a named pipe.
       try (DirectoryStream<Path> names = Files.newDirectoryStream(folder.resolve("."))) {
         if (!names.iterator().hasNext()) {
           return Optional.empty();
@@ -400,7 +426,7 @@ final class DirectoryScan {
         }
       }
     } catch (IOException e) {
-      // A missing product means nothing if the root is missing too.
+      // A missing product directory means that the key is absent only if the root still exists.
       if (!(e instanceof NoSuchFileException)
           || Files.isSymbolicLink(product)
           || !Files.isDirectory(scan.root, LinkOption.NOFOLLOW_LINKS)) {
@@ -423,7 +449,9 @@ final class DirectoryScan {
     return new SourceException("the directory " + directory + " " + problem(e), e);
   }
 
-  /** Describes why something cannot be read, without its path, and what to do. */
+  /**
+   * Describes why a file or directory cannot be read, and the remedy, without naming the path.
+   */
   static String problem(IOException e) {
     String reason = "cannot be read";
     if (e instanceof NoSuchFileException) {

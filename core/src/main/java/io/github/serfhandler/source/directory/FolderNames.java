@@ -18,30 +18,29 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Lists what is wanted in directories that may have any number of other files. Confined to one
- * thread.
- *
- * <p>Reading 100,000 names takes some 50 ms, and a tree is listed every second. So the wanted names
- * of a large directory are remembered until its time changes, or for a minute: not all file systems
- * keep that time.
+ * Lists the matching files in directories that may contain any number of other files. Confined to one thread.
+ * <p>Reading 100,000 names takes about 50 ms, and a tree is listed every second. The matching names of a large directory are therefore cached until its timestamp changes, but for at most a minute, because not all file systems update that timestamp.
  */
 final class FolderNames {
-  /** Directories with fewer names are always read. */
+  /**
+   * Directories with at most this many entries are read on every listing.
+   */
   private static final int LARGE = 1000;
 
   private static final long MAX_AGE = TimeUnit.MINUTES.toNanos(1);
 
-  /** A directory has more of the wanted names than are allowed. */
+  /**
+   * Thrown when a directory has more matching files than allowed.
+   */
   static final class TooManyException extends IOException {
     private static final long serialVersionUID = 1L;
   }
 
   /**
-   * What was found in a directory.
-   *
-   * @param files the wanted files
-   * @param isTooMany whether there are more of them than allowed
-   * @param isLarge whether the directory has many names
+   * The cached listing of a directory.
+   * @param files the matching files
+   * @param isTooMany whether there are more matching files than allowed
+   * @param isLarge whether the directory has many entries
    */
   private record Names(
       FileFingerprint fingerprint,
@@ -55,7 +54,9 @@ final class FolderNames {
   private final Set<Path> listed = new HashSet<>();
   private boolean isUnchanged;
 
-  /** Whether all directories of the last scan are remembered. */
+  /**
+   * Whether all directories of the last scan are cached.
+   */
   private boolean isComplete;
 
   FolderNames(LongSupplier nanoTime) {
@@ -63,8 +64,7 @@ final class FolderNames {
   }
 
   /**
-   * Returns the wanted files in a directory in order, without those whose name begins with a dot.
-   *
+   * Returns the matching files in a directory, sorted, without those whose name begins with a dot.
    * @throws TooManyException if there are more than {@code max}
    */
   List<Path> list(Path directory, Predicate<Path> wanted, int max) throws IOException {
@@ -92,12 +92,16 @@ final class FolderNames {
     return names.files();
   }
 
-  /** Returns whether the directory listed last has the same entries as the time before. */
+  /**
+   * Returns whether the most recently listed directory has the same entries as in its previous listing.
+   */
   boolean isUnchanged() {
     return isUnchanged;
   }
 
-  /** Returns whether all directories of the last scan have the same entries as then. */
+  /**
+   * Returns whether all directories of the last scan are still unchanged.
+   */
   boolean areAllUnchanged() {
     return isComplete
         && remembered.entrySet().stream()
@@ -109,7 +113,9 @@ final class FolderNames {
                         && nanoTime.getAsLong() - each.getValue().readAt() <= MAX_AGE);
   }
 
-  /** Returns the directories of the last scan whose names are remembered. */
+  /**
+   * Returns the directories of the last scan whose listings are cached.
+   */
   Set<Path> remembered() {
     return remembered.keySet();
   }
@@ -124,7 +130,7 @@ final class FolderNames {
       throws IOException {
     List<Path> files = new ArrayList<>();
     int count = 0;
-    // With "." this does not block if there is a pipe.
+    // Appending "." avoids blocking if the path is a named pipe.
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory.resolve("."))) {
       for (Path entry : entries) {
         count++;

@@ -13,17 +13,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files in some directories that somebody has written to in place, as the system tells. It is a
- * hint: network file systems tell nothing, and the system limits how many directories are watched.
- * Confined to one thread, but for {@link #close}.
+ * Collects the operating system's notifications about files that were modified in place. They are only hints: network file systems send none, and the number of watched directories is limited. Confined to one thread, except for {@link #close}.
  */
 final class FolderWatch implements AutoCloseable {
-  /** Linux lets a user watch some 8,000 by default, for all programs together. */
+  /**
+   * Maximum number of watched directories. By default, Linux allows about 8,000 watches per user across all programs.
+   */
   private static final int MAX_FOLDERS = 500;
 
   private volatile @Nullable WatchService service;
 
-  /** Watches these directories, too; those that it watches already cost little. */
+  /**
+   * Adds directories to the watch. Adding a directory that is already watched is cheap.
+   */
   void add(Collection<Path> folders) {
     if (folders.size() > MAX_FOLDERS) {
       return;
@@ -38,11 +40,13 @@ final class FolderWatch implements AutoCloseable {
         WatchKey unused = folder.register(known, StandardWatchEventKinds.ENTRY_MODIFY);
       }
     } catch (IOException | ClosedWatchServiceException e) {
-      return; // Without hints, each file has its turn.
+      return; // Without notifications, the round-robin check finds the changes.
     }
   }
 
-  /** Returns the files that somebody has written to since the last call. */
+  /**
+   * Returns the files that were modified since the last call.
+   */
   Set<Path> written() {
     Set<Path> written = new HashSet<>();
     WatchService known = service;
@@ -73,7 +77,7 @@ final class FolderWatch implements AutoCloseable {
       try {
         known.close();
       } catch (IOException e) {
-        return; // Ends with the process.
+        return; // The watch is released when the process exits.
       }
     }
   }

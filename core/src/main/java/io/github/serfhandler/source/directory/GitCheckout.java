@@ -24,30 +24,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The git checkout that a directory belongs to, as the files in {@code .git} show it. Thread-safe.
- * The program {@code git} is asked where they do not suffice: for commits in a reftable, and
- * whether one commit contains another.
- *
- * <p>git writes the files of a commit one after the other. If it is killed or the disk is full, it
- * leaves a part of a file, which may be valid YAML. So what has changed since git began to write
- * waits until it has finished. Two files show that:
- *
- * <ul>
- *   <li>{@code index.lock} exists while git writes, and after it was killed.
- *   <li>{@code unfinished} is made by {@code config-pull.service} before git writes, and removed
- *       when all files of the commit are there.
- * </ul>
- *
- * <p>{@code FETCH_HEAD} is empty after a fetch that failed. Otherwise it has the commit that a pull
- * puts in place. If what is checked out does not contain it, pulls fail, for example after a forced
- * push. A plain {@code git pull} leaves no other trace on a full disk, so files that may have been
- * cut off wait, too.
+ * Reads the state of the git checkout that contains a directory from the files in {@code .git}. Thread-safe. The program {@code git} is run only where those files are not enough: for commits in a reftable, and to test whether one commit contains another.
+ * <p>git writes the files of a commit one at a time. If it is killed or the disk is full, it leaves a truncated file, which may still be valid YAML. Files that have changed since git began writing are therefore held back until it has finished. Two files indicate a write in progress: <ul> <li>{@code index.lock} exists while git writes, and after it was killed. <li>{@code unfinished} is created by {@code config-pull.service} before git writes, and removed when all files of the commit are in place. </ul>
+ * <p>{@code FETCH_HEAD} is empty after a failed fetch. Otherwise it names the commit that a pull would check out. If the current commit does not contain that commit, pulls are failing, for example after a forced push. A plain {@code git pull} leaves no other trace on a full disk, so files that may have been truncated are then held back too.
  */
 final class GitCheckout {
-  /** Later changes beside a forgotten {@code index.lock} are made by people. */
+  /**
+   * How long after the creation of {@code index.lock} changes are attributed to git. Later changes are assumed to be manual edits next to a stale lock.
+   */
   private static final long MAX_WRITING = TimeUnit.MINUTES.toNanos(10);
 
-  /** A full disk cuts a file off after a number of whole blocks. */
+  /**
+   * The file system block size. A full disk truncates a file at a multiple of it.
+   */
   private static final int BLOCK = 4096;
 
   private static final long FULL_DISK = 1024 * 1024;
@@ -55,19 +44,22 @@ final class GitCheckout {
   private static final int MAX_TEXTS = 16;
   private static final int MAX_REASON = 300;
 
-  /** Users with lower numbers are services, but for root; see login.defs(5). */
+  /**
+   * The lowest UID of a regular user. Lower UIDs other than root are system accounts; see login.defs(5).
+   */
   private static final int FIRST_PERSON = 1000;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * {@code git} refuses to look for a checkout that belongs to somebody else, since its settings
-   * can name programs. The questions here need none but for missing objects, which are not fetched.
+   * Environment that keeps {@code git} from starting other programs. git normally refuses another user's checkout because its configuration can name programs. The commands used here would need one only to fetch missing objects, which this environment disables.
    */
   private static final Map<String, String> NO_PROGRAMS =
       Map.of("GIT_ALLOW_PROTOCOL", "", "GIT_NO_LAZY_FETCH", "1");
 
-  /** The branch that git writes to HEAD if a reftable has the real one. */
+  /**
+   * The placeholder branch that git writes to HEAD if the real one is in a reftable.
+   */
   private static final String IN_REFTABLE = "refs/heads/.invalid";
 
   private static final Pattern COMMIT = Pattern.compile("[0-9a-f]{40,64}");
@@ -77,12 +69,11 @@ final class GitCheckout {
   private static final Pattern FETCHED = Pattern.compile("(?m)^([0-9a-f]{40,64})\t\t");
 
   /**
-   * The checkout at one moment.
-   *
-   * @param shown its state for users, with the commit that is checked out now
-   * @param from since when git has been writing, in nanoseconds since 1970
-   * @param until when that has ended at the latest; before {@code from} if git does not write
-   * @param isBehind whether a commit was fetched and is not in place
+   * A snapshot of the checkout.
+   * @param shown the state shown to users, with the commit that is currently checked out
+   * @param from when git began writing, in nanoseconds since 1970
+   * @param until the latest time at which that write ends; before {@code from} if git is not writing
+   * @param isBehind whether a commit was fetched but is not checked out
    */
   record State(Checkout shown, long from, long until, boolean isBehind) {
     /** Returns whether git may be writing files at this time, in nanoseconds since 1970. */
@@ -90,50 +81,62 @@ final class GitCheckout {
       return from <= timeNanos && timeNanos < until;
     }
 
-    /** Returns whether git may have written only a part of a file that has changed. */
+    /**
+     * Returns whether a changed file may have been only partially written by git.
+     */
     boolean isIncomplete(FileFingerprint file) {
       return isWriting(file.timeNanos())
           || (isBehind && file.size() > 0 && file.size() % BLOCK == 0);
     }
   }
 
-  /** There is no checkout. */
+  /**
+   * The state of a directory that is not in a checkout.
+   */
   static final State NONE = new State(new Checkout("", "", 0, "", ""), 0, 0, false);
 
   private record Text(FileFingerprint fingerprint, String text) {}
 
   /**
-   * What is checked out.
-   *
-   * @param branch the full name; empty if there is only a commit
+   * The branch and commit that are checked out.
+   * @param branch the full ref name; empty for a detached HEAD
    * @param commit empty if it is unknown
    */
   private record Head(String branch, String commit) {}
 
   private final Path root;
 
-  /** What was read, so that unchanged files are not read again. */
+  /**
+   * Cache of file contents, so that unchanged files are not read again.
+   */
   @GuardedBy("this")
   private final Map<Path, Text> texts = new HashMap<>();
 
-  /** What {@code git} has answered, by the question and the state that it was asked about. */
+  /**
+   * Cache of {@code git} results, keyed by the command and the repository state.
+   */
   @GuardedBy("this")
   private final Map<List<Object>, ProgramResult> answers = new HashMap<>();
 
   @GuardedBy("this")
   private long fetched;
 
-  /** Creates it for a directory that may be in a checkout. */
+  /**
+   * Creates a reader for a directory that may be inside a checkout.
+   */
   GitCheckout(Path root) {
     this.root = root;
   }
 
-  /** Looks at the checkout; the state {@link #NONE} if there is none. */
+  /**
+   * Returns the current state of the checkout, or {@link #NONE} if there is no checkout.
+   */
   synchronized State look() throws InterruptedException {
     try {
       for (Path top = Directories.real(root); top != null; top = top.getParent()) {
         Path git = top.resolve(".git");
-        if (Files.isRegularFile(git)) { // Of a submodule, or of git worktree.
+        // In a submodule or a git worktree, .git is a file that points to the real directory.
+        if (Files.isRegularFile(git)) {
           git = top.resolve(read(git).replaceFirst("^gitdir:", "").strip()).normalize();
         }
         if (Files.exists(git.resolve("HEAD"))) {
@@ -141,7 +144,7 @@ final class GitCheckout {
         }
       }
     } catch (IOException e) {
-      return NONE; // The listing reports it.
+      return NONE; // The listing reports the error.
     }
     return NONE;
   }
@@ -179,7 +182,8 @@ final class GitCheckout {
       Matcher next = FETCHED.matcher(fetchHead);
       if (!next.find()) {
         if (read(git.resolve("config")).contains("[branch \"" + branch + "\"]")
-            && !fetchHead.contains("branch '" + branch + "' of ")) { // Of another repository.
+            // The second condition rules out a fetch of this branch from another repository.
+            && !fetchHead.contains("branch '" + branch + "' of ")) {
           problem = "the remote repository has no branch " + branch + " any more";
           remedy = "run: " + git(top) + "switch BRANCH";
         }
@@ -200,7 +204,9 @@ final class GitCheckout {
     return new State(shown, from, until, isBehind);
   }
 
-  /** Returns the start of a command that people can run. */
+  /**
+   * Returns the prefix of a git command line that a remedy can suggest for this checkout.
+   */
   static String git(Path top) {
     String git = "git -C " + top + " ";
     try {
@@ -213,8 +219,7 @@ final class GitCheckout {
   }
 
   /**
-   * Returns what is to be written before {@code git}, which refuses checkouts of other users even
-   * to root. Who reads a message of a service is not the user of that service.
+   * Returns the {@code sudo} prefix needed to run {@code git} as the owner of the checkout, because git refuses other users' checkouts even to root. A system account always needs the prefix, because the operator who reads its messages is a different user.
    */
   static String asOwner(String name, int owner, int self) {
     boolean isReader = owner == self && (owner == 0 || owner >= FIRST_PERSON);
@@ -227,8 +232,7 @@ final class GitCheckout {
   }
 
   /**
-   * Returns whether a commit contains the one that was fetched: somebody may have committed here
-   * since, or merged. Another branch may have been fetched; then that of the remote one counts.
+   * Returns whether a commit contains the fetched one, which is also true after local commits or a merge. In case another branch was fetched, containing the upstream branch is sufficient too.
    */
   @GuardedBy("this")
   private boolean contains(Path git, String commit, String next, FileFingerprint fetch)
@@ -244,7 +248,9 @@ final class GitCheckout {
     return false;
   }
 
-  /** Asks {@code git}, once for each state. */
+  /**
+   * Runs a {@code git} command, or returns its cached result for the same repository state.
+   */
   @GuardedBy("this")
   private ProgramResult ask(Path git, List<FileFingerprint> state, String... question)
       throws InterruptedException {
@@ -284,7 +290,9 @@ final class GitCheckout {
         : new Head("", "");
   }
 
-  /** Returns the directory that all checkouts of a repository share. */
+  /**
+   * Returns the git directory that all worktrees of a repository share.
+   */
   @GuardedBy("this")
   private Path common(Path git) {
     return git.resolve(read(git.resolve("commondir")).strip()).normalize();
@@ -311,7 +319,9 @@ final class GitCheckout {
     return COMMIT.matcher(commit).matches() ? commit.substring(0, 7) : "";
   }
 
-  /** Returns what git said, up to the line that begins with "fatal", without passwords. */
+  /**
+   * Returns git's error output up to the line that begins with "fatal", with credentials removed from URLs.
+   */
   private static String reason(String log) {
     List<String> lines = new ArrayList<>();
     for (String line : log.lines().filter(text -> !text.isBlank()).toList()) {
@@ -338,7 +348,7 @@ final class GitCheckout {
       try (InputStream in = Channels.newInputStream(Directories.openToRead(file))) {
         text = new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
       } catch (IOException e) {
-        text = ""; // Replaced now, or only for others.
+        text = ""; // The file is being replaced, or this user cannot read it.
       }
     }
     if (texts.size() >= MAX_TEXTS) {

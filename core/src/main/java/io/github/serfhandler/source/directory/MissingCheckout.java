@@ -14,8 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Recognises a directory that has no files because git has not checked them out. Its keys are then
- * unknown, not deleted. Each result is a predicate with a remedy: "is a ...; run ...". Stateless.
+ * Detects a directory that is empty because git has not checked out its files. Its keys are then treated as unknown rather than deleted. Each result is a sentence fragment with a remedy: "is a ...; run ...". Stateless.
  */
 final class MissingCheckout {
   private static final int MAX_BYTES = 1024 * 1024;
@@ -74,7 +73,7 @@ final class MissingCheckout {
   }
 
   private static boolean isEmptyButForGit(Path directory) throws IOException {
-    // With "." this does not block if there is a pipe.
+    // Appending "." avoids blocking if the path is a named pipe.
     try (DirectoryStream<Path> entries =
         Files.newDirectoryStream(directory.resolve("."), entry -> !entry.endsWith(".git"))) {
       return !entries.iterator().hasNext();

@@ -20,7 +20,9 @@ import java.util.regex.Pattern;
  * thread.
  */
 final class UnreadFiles {
-  /** Shorter than the delay of a deletion, so that a moved file is found before its key goes. */
+  /**
+   * How long a search result is reused. It is shorter than the deletion delay, so that a moved file is found before its key is deleted.
+   */
   private static final long MAX_AGE = TimeUnit.SECONDS.toNanos(5);
 
   private static final int MAX_DIRECTORIES = 50;
@@ -35,10 +37,9 @@ final class UnreadFiles {
   private int entriesLeft;
 
   /**
-   * Returns why files are not read, by their paths relative to the root.
-   *
-   * @param directories children of the root
-   * @param now in nanoseconds
+   * Returns the reason why each file is not read, by its path relative to the root.
+   * @param directories the top-level directories to search
+   * @param now the current time in nanoseconds
    */
   Map<String, String> in(List<Path> directories, long now) {
     if (!directories.equals(searched) || now - searchedAt >= MAX_AGE) {
@@ -54,7 +55,7 @@ final class UnreadFiles {
   }
 
   private void search(Path directory, String prefix, int depth) {
-    // With "." this does not block if there is a pipe.
+    // Appending "." avoids blocking if the path is a named pipe.
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory.resolve("."))) {
       for (Path entry : entries) {
         if (entriesLeft-- <= 0) {

@@ -27,8 +27,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to the JSON gateway of etcd. If a server does not answer, the next one is asked.
- * Thread-safe.
+ * A client for the JSON gateway of etcd. If a server does not respond, the client fails over to the next one. Thread-safe.
  */
 final class EtcdClient implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -44,7 +43,9 @@ final class EtcdClient implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable HttpClient http;
 
-  /** The TLS files of the client. */
+  /**
+   * Fingerprints of the TLS files with which the HTTP client was built.
+   */
   @GuardedBy("this")
   private List<FileFingerprint> files = List.of();
 
@@ -52,7 +53,9 @@ final class EtcdClient implements AutoCloseable {
     this.settings = settings;
   }
 
-  /** Returns the client; a new one if the TLS files have changed. */
+  /**
+   * Returns the HTTP client, which is rebuilt if the TLS files have changed.
+   */
   private synchronized HttpClient http() throws EtcdException {
     List<FileFingerprint> found = settings.tls().paths().map(FileFingerprint::of).toList();
     HttpClient client = http;
@@ -79,12 +82,10 @@ final class EtcdClient implements AutoCloseable {
   }
 
   /**
-   * Sends a request and reads the answer.
-   *
-   * @param what the request for messages, as {@code listing /config/}
-   * @param maxBytes maximum length of the answer; a longer one is an exception of kind TOO_LONG
-   * @param reader throws {@link JsonException} or {@link IllegalArgumentException} if the answer is
-   *     not one of etcd
+   * Sends a request and parses the response.
+   * @param what describes the request in messages, such as {@code listing /config/}
+   * @param maxBytes maximum length of the response; a longer one causes an exception of kind TOO_LONG
+   * @param reader parses the response; throws {@link JsonException} or {@link IllegalArgumentException} if it is not a valid etcd response
    */
   <T> T call(
       String path, JsonObject body, String what, int maxBytes, Function<JsonObject, T> reader)
@@ -105,12 +106,13 @@ final class EtcdClient implements AutoCloseable {
     return opened;
   }
 
-  /** A watch at one server. */
+  /**
+   * An open watch stream on one server.
+   */
   record Watch(URI server, String what, LineStream lines) implements AutoCloseable {
     /**
-     * Waits for the next answer, and returns it with those that came with it.
-     *
-     * @return empty after the timeout
+     * Waits for the next response, and returns it together with any others that have already arrived.
+     * @return an empty list after the timeout
      */
     <T> List<T> next(Duration timeout, Function<JsonObject, T> reader)
         throws EtcdException, InterruptedException {
@@ -157,7 +159,9 @@ final class EtcdClient implements AutoCloseable {
     }
   }
 
-  /** Whether this server answered the last request. */
+  /**
+   * Returns whether this server answered the last request.
+   */
   boolean isCurrent(URI uri) {
     return settings.endpoints().get(server).equals(uri);
   }
@@ -175,7 +179,9 @@ final class EtcdClient implements AutoCloseable {
     return request.send(uri);
   }
 
-  /** Logs in again before the next request. */
+  /**
+   * Discards the authentication token, so that the next request logs in again.
+   */
   void forgetToken() {
     token = null;
   }

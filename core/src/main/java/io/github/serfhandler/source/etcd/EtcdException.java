@@ -18,36 +18,46 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to etcd failed. The only place that knows the error texts of etcd and Java. Each
- * message states the request, the server, the problem and how to fix it.
+ * Thrown when a request to etcd fails. This is the only class that interprets the error texts of etcd and Java. Each message states the request, the server, the problem and how to fix it.
  */
 final class EtcdException extends SourceException {
   private static final long serialVersionUID = 1L;
 
-  /** What the caller can do about it. */
+  /**
+   * How the caller can recover.
+   */
   enum Kind {
-    /** Ask another server. */
+    /**
+     * Try another server.
+     */
     SERVER,
     /** Log in again. */
     TOKEN,
-    /** Do not log in: etcd has authentication off. */
+    /**
+     * Skip the login, because authentication is disabled in etcd.
+     */
     NO_LOGIN,
-    /** Ask for less. */
+    /**
+     * Request less data.
+     */
     TOO_LONG,
-    /** Read only what the user of etcd may read. */
+    /**
+     * Read only the keys that the etcd user is permitted to read.
+     */
     DENIED,
-    /** Nothing now. */
+    /**
+     * No immediate recovery is possible.
+     */
     OTHER
   }
 
-  // Codes of gRPC.
+  // gRPC status codes.
   private static final long PERMISSION_DENIED = 7;
   private static final long UNAVAILABLE = 14;
   private static final long UNAUTHENTICATED = 16;
 
   /**
-   * Invalid argument, out of range: every server gives the same answer. All other errors can be
-   * those of one server: it starts, stops, has lost the others, or only learns from them.
+   * The codes for invalid argument and out of range, which every server would return. Any other error may be specific to one server, which may be starting, stopping, partitioned or a learner.
    */
   private static final Set<Long> REQUEST_CODES = Set.of(3L, 11L);
 
@@ -66,7 +76,9 @@ final class EtcdException extends SourceException {
     return of(kind, head(what, server) + problem);
   }
 
-  /** The answer is not one of etcd. */
+  /**
+   * Creates an exception for a response that is not a valid etcd response.
+   */
   static EtcdException invalid(String what, URI server, RuntimeException e) {
     String reason = printable(String.valueOf(e.getMessage()));
     return of(Kind.SERVER, what, server, "not what etcd answers: " + reason);
@@ -76,7 +88,9 @@ final class EtcdException extends SourceException {
     return kind == other;
   }
 
-  /** Returns a server without what its address may have beyond host and port. */
+  /**
+   * Returns the scheme, host and port of a server, without credentials or path.
+   */
   static String name(URI server) {
     return server.getScheme() + "://" + server.getRawAuthority().replaceAll(".*@", "");
   }
@@ -90,11 +104,13 @@ final class EtcdException extends SourceException {
     return what + " at etcd " + name(server) + ": ";
   }
 
-  /** No answer came. */
+  /**
+   * Creates an exception for a request that received no response.
+   */
   static EtcdException failed(String what, URI server, Throwable cause) {
     boolean tls = false;
     boolean ended = cause.getMessage() == null;
-    String message = ""; // That of the innermost exception is the most exact one.
+    String message = ""; // The message of the innermost exception is the most specific.
     for (Throwable at = cause; at != null; at = at.getCause()) {
       tls |= at instanceof SSLException;
       ended |= at instanceof EOFException || at instanceof SocketException;
@@ -119,7 +135,9 @@ final class EtcdException extends SourceException {
     return new EtcdException(Kind.SERVER, head(what, server) + problem, cause);
   }
 
-  /** An answer with another status than 200 came. */
+  /**
+   * Creates an exception for a response with an HTTP status other than 200.
+   */
   static EtcdException answered(String what, URI server, int status, byte[] body) {
     try {
       JsonValue error = JsonValue.parseMessage(body);
@@ -127,7 +145,7 @@ final class EtcdException extends SourceException {
         return rejected(what, server, error);
       }
     } catch (JsonException e) {
-      // Not an answer of etcd: see below.
+      // The body is not from etcd; this is handled below.
     }
     if (new String(body, StandardCharsets.UTF_8).contains("CommonName")) {
       return of(
@@ -150,7 +168,9 @@ final class EtcdException extends SourceException {
                 + "; is that the client port of an etcd, and http or https as it should be?");
   }
 
-  /** Etcd answered with an error object. */
+  /**
+   * Creates an exception from an error object of etcd.
+   */
   static EtcdException rejected(String what, URI server, JsonValue error) {
     try {
       Optional<JsonValue> code = error.member("grpc_code").or(() -> error.member("code"));
@@ -165,7 +185,9 @@ final class EtcdException extends SourceException {
     }
   }
 
-  /** Etcd answered with an error. */
+  /**
+   * Creates an exception from a gRPC status code and an error text of etcd.
+   */
   static EtcdException rejected(String what, URI server, long code, String text) {
     String lower = text.toLowerCase(Locale.ROOT);
     Kind kind = Kind.OTHER;

@@ -11,11 +11,9 @@ import java.util.stream.Stream;
 
 /**
  * How to connect to etcd, and which keys to publish. Immutable.
- *
  * @param endpoints the servers, {@code http} or {@code https}; at least one
- * @param layouts the patterns of the keys; at least one. If two have the same product and key, the
- *     first one counts
- * @param format how to read the values
+ * @param layouts the key patterns; at least one. If two patterns yield the same product and key, the first takes precedence
+ * @param format how to parse the values
  * @param user empty if etcd has no authentication
  * @param tls the files for {@code https}
  */
@@ -31,9 +29,8 @@ public record EtcdSettings(
   }
 
   /**
-   * A user of etcd. Its text leaves out the password.
-   *
-   * @param password returns the current password, at each login
+   * The credentials of an etcd user. The string form omits the password.
+   * @param password supplies the current password; called at each login
    */
   public record User(String name, Supplier<String> password) {
     @Override
@@ -50,7 +47,9 @@ public record EtcdSettings(
    * @param key its private key
    */
   public record Tls(Optional<Path> ca, Optional<Path> certificate, Optional<Path> key) {
-    /** No files. */
+    /**
+     * The default: no client certificate, and the CAs that Java trusts.
+     */
     public static final Tls DEFAULT = new Tls(Optional.empty(), Optional.empty(), Optional.empty());
 
     Stream<Path> paths() {

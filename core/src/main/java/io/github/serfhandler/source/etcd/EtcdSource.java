@@ -28,23 +28,23 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Reads the keys of etcd 3.4 or newer: all keys at one revision, then the changes since.
- * Thread-safe.
- *
- * <p>If the user of etcd may not read all keys of the pattern, the parts that the user's roles
- * allow are followed.
+ * The configuration source for etcd 3.4 or newer. It lists all keys at one revision and then watches for changes. Thread-safe.
+ * <p>If the etcd user may not read all keys of the pattern, only the ranges that the user's roles permit are synced.
  */
 public final class EtcdSource implements ConfigSource {
   /**
-   * Maximum length of an answer. The longest value that can be published, 1 MiB, has 1.4 MiB as
-   * base64. Parsing an answer takes several times as much memory.
+   * Maximum length of a response. The largest publishable value, 1 MiB, takes 1.4 MiB in Base64. Parsing a response needs several times as much memory.
    */
   static final int MAX_ANSWER = 2 * 1024 * 1024;
 
-  /** For an answer with the name of one key, which can be longer than its value. */
+  /**
+   * Maximum length of a response that has only the name of one key. A name can be longer than its value.
+   */
   private static final int MAX_NAME_ANSWER = 2 * MAX_ANSWER;
 
-  /** Keys that earlier builds wrote to etcd themselves. */
+  /**
+   * Prefix of the keys that older releases wrote to etcd.
+   */
   private static final String OLD_KEYS = "serf-handler/";
 
   private static final String OLD_NAME = OLD_KEYS + "lineage";
@@ -59,39 +59,47 @@ public final class EtcdSource implements ConfigSource {
   private final Duration checkPause;
   private final EtcdClient client;
 
-  /** For each pattern, all keys that can match it. */
+  /**
+   * For each pattern, the full range of keys that can match it.
+   */
   private final List<Part> whole;
 
-  /** What the user may read of them, as of the last listing. */
+  /**
+   * The ranges that the user may read, as of the last listing.
+   */
   private volatile KeyCounts listed;
 
-  /** The keys for messages, as {@code /config/}. */
+  /**
+   * The key prefixes as shown in messages, such as {@code /config/}.
+   */
   private final String place;
 
   /**
    * A key with its value, or its deletion.
-   *
-   * @param added 1 if the change created the key, -1 if it deleted it, else 0
+   * @param added 1 if the change created the key, -1 if it deleted the key, otherwise 0
    */
-  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
   private record KeyValue(String key, byte[] value, long revision, boolean deleted, int added) {}
 
   /**
-   * An answer with keys.
-   *
+   * One page of a range response.
    * @param revision the revision of etcd
    * @param count the number of keys in the whole range
-   * @param more whether the range has more keys than were sent
+   * @param more whether the range has more keys than this page
    */
   private record Page(
       String cluster, long revision, long count, List<KeyValue> found, boolean more) {}
 
-  /** Returns a source that connects with the first listing. */
+  /**
+   * Creates a source, which does not connect until the first listing.
+   */
   public EtcdSource(EtcdSettings settings) {
     this(settings, Duration.ofSeconds(5));
   }
 
-  /** Creates a source with this first pause between two checks of a watch. */
+  /**
+   * Creates a source with a custom initial interval between liveness checks of a watch.
+   */
   EtcdSource(EtcdSettings settings, Duration checkPause) {
     this.settings = settings;
     this.checkPause = checkPause;
@@ -138,7 +146,7 @@ public final class EtcdSource implements ConfigSource {
     for (KeyLayout layout : settings.layouts()) {
       hint(layout, feed);
     }
-    // With other permissions, keys are missing that were not deleted.
+    // Include the readable ranges in the identity, so that keys hidden by a permission change are not treated as deleted.
     String store = "cluster " + counted.cluster();
     boolean isWhole = counted.ranges().equals(whole.stream().map(Part::range).toList());
     return new SourceListing(
@@ -163,7 +171,7 @@ public final class EtcdSource implements ConfigSource {
       try {
         return count(allowed);
       } catch (EtcdException e) {
-        // Somebody may have changed the permissions since.
+        // The permissions may have changed in the meantime.
         List<Part> now = e.is(Kind.DENIED) ? allowedParts() : allowed;
         if (now.equals(allowed)) {
           throw e;
@@ -189,12 +197,16 @@ public final class EtcdSource implements ConfigSource {
     return new KeyCounts(cluster, revision, parts);
   }
 
-  /** Counts the keys of a range at a revision; 0 for the newest one. */
+  /**
+   * Counts the keys of a range at a revision, where 0 means the latest revision.
+   */
   private Page count(KeyRange range, long revision) throws EtcdException, InterruptedException {
     return read(range.json().put("revision", revision).put("count_only", true), MAX_ANSWER);
   }
 
-  /** Returns the parts of the keys that the user may read. */
+  /**
+   * Returns the key ranges that the user's roles permit reading.
+   */
   private List<Part> allowedParts() throws EtcdException, InterruptedException {
     List<KeyRange> readable = new ArrayList<>();
     String user = settings.user().map(EtcdSettings.User::name).orElse("");
@@ -224,7 +236,9 @@ public final class EtcdSource implements ConfigSource {
     return parts;
   }
 
-  /** Returns the keys that a permission allows to read. */
+  /**
+   * Returns the key range for which a permission grants read access.
+   */
   private static Optional<KeyRange> readable(JsonValue permission) {
     String key = binary(bytes(permission, "key"));
     String end = binary(bytes(permission, "range_end"));
@@ -234,9 +248,8 @@ public final class EtcdSource implements ConfigSource {
   }
 
   /**
-   * Lists a range in pages, so that little memory is needed.
-   *
-   * @param first the patterns that count for the keys so far, if there are several patterns
+   * Lists a range in pages to limit memory use.
+   * @param first the pattern that takes precedence for each key seen so far; used only with several patterns
    */
   private void list(Part part, long revision, Map<Key, KeyLayout> first, SourceFeed feed)
       throws EtcdException, InterruptedException {
@@ -244,7 +257,7 @@ public final class EtcdSource implements ConfigSource {
     int limit = FIRST_LIMIT;
     boolean more = true;
     while (more) {
-      // A single value that is too long: only its name is read.
+      // If a single value is too long, read only its key name.
       boolean namesOnly = limit == 0;
       JsonObject.Builder request =
           rest.json()
@@ -272,7 +285,9 @@ public final class EtcdSource implements ConfigSource {
     }
   }
 
-  /** Tells of keys that only lack the slash at their beginning. */
+  /**
+   * Reports a hint about keys that would match the pattern if they had a leading slash.
+   */
   private void hint(KeyLayout layout, SourceFeed feed) throws InterruptedException {
     if (!layout.head().startsWith("/")) {
       return;
@@ -294,7 +309,7 @@ public final class EtcdSource implements ConfigSource {
                 .formatted(Names.of(found), found.get(0)));
       }
     } catch (EtcdException e) {
-      return; // This user may not read them.
+      return; // The user may not have permission to read these keys.
     }
   }
 
@@ -326,7 +341,9 @@ public final class EtcdSource implements ConfigSource {
     }
   }
 
-  /** Returns what can be published, and reports the rest. */
+  /**
+   * Returns the entries that can be published, and reports the others to the feed.
+   */
   private List<SourceEntry> entries(
       KeyLayout layout,
       List<KeyValue> found,
@@ -338,7 +355,7 @@ public final class EtcdSource implements ConfigSource {
       if (each.key().equals(OLD_NAME) || each.key().startsWith(OLD_LOCKS)) {
         continue;
       }
-      // Bytes that are not UTF-8 become a character that no name can have.
+      // Invalid UTF-8 becomes the replacement character, which is not allowed in names.
       String name =
           new String(each.key().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
       try {
@@ -353,7 +370,7 @@ public final class EtcdSource implements ConfigSource {
           entries.add(entry(key, each));
         }
       } catch (RejectedException e) {
-        // What graphical clients and apisix write for a folder of keys.
+        // Graphical clients and APISIX create such keys to represent a folder.
         boolean isFolder = name.endsWith("/") || (!namesOnly && each.value().length == 0);
         if (!isFolder && whole.stream().noneMatch(part -> matches(part.layout(), name))) {
           feed.skipped(printable(each.key()), e.reason());
@@ -378,9 +395,7 @@ public final class EtcdSource implements ConfigSource {
   }
 
   /**
-   * Reports changes until only a new listing can tell them: etcd has compacted some of them away,
-   * reports too many at once, or was restored; the user may read other keys than before; or the
-   * watch is dead, see {@link WatchProgress}.
+   * Reports changes until a new listing is needed. That is the case if etcd has compacted some of the changes, sends too many at once or was restored from a backup, if the user's permissions have changed, or if the watch is dead; see {@link WatchProgress}.
    */
   @Override
   public void watch(SourceListing from, SourceFeed feed)
@@ -396,7 +411,7 @@ public final class EtcdSource implements ConfigSource {
       while (true) {
         Duration left = progress.untilCheck();
         if (left.isNegative()) {
-          // If the server of the watch does not answer, another one has.
+          // If another server answered the check, the server of the watch is down.
           if (!progress.isCurrent(count(), this::newest) || !client.isCurrent(watch.server())) {
             return;
           }
@@ -423,8 +438,7 @@ public final class EtcdSource implements ConfigSource {
   }
 
   /**
-   * Joins values that came together, so that only the last one of a key is published. Deletions
-   * stay apart: a feed may take many at once for a loss.
+   * Merges consecutive responses that contain only values, so that only the last value of a key is published. Deletions are not merged, because the feed may mistake many deletions at once for data loss.
    */
   private static Iterable<Answer> join(List<Answer> answers) {
     Deque<Answer> joined = new ArrayDeque<>();
@@ -455,7 +469,9 @@ public final class EtcdSource implements ConfigSource {
     progress.changed(answer.range(), changes.get(changes.size() - 1).revision(), added);
   }
 
-  /** Returns the changes as they count: another pattern may have the same key. */
+  /**
+   * Returns the effective changes. With several patterns, each key is reread, because another pattern may yield the same key.
+   */
   private List<SourceEntry> current(List<SourceEntry> changes)
       throws EtcdException, InterruptedException {
     if (whole.size() == 1) {
@@ -483,7 +499,9 @@ public final class EtcdSource implements ConfigSource {
     return read(request, MAX_NAME_ANSWER).found().stream().mapToLong(KeyValue::revision).sum();
   }
 
-  /** Returns one request for each range, as a line of its own; etcd numbers them from 0. */
+  /**
+   * Returns one watch request per range, each on its own line. etcd numbers the watches from 0.
+   */
   private static String requests(List<WatchProgress.Start> starts) {
     StringBuilder requests = new StringBuilder();
     for (WatchProgress.Start start : starts) {
@@ -502,9 +520,8 @@ public final class EtcdSource implements ConfigSource {
   }
 
   /**
-   * An answer of a watch.
-   *
-   * @param range the index of its range
+   * One response of a watch.
+   * @param range the index of the watched range
    */
   private record Answer(
       Optional<JsonObject> error, boolean compacted, int range, List<KeyValue> events) {
@@ -549,7 +566,7 @@ public final class EtcdSource implements ConfigSource {
       String name = layout.storeKey(key);
       String binary = binary(name);
       if (listed.ranges().stream().noneMatch(range -> range.contains(binary))) {
-        continue; // The user may not read it.
+        continue; // The user may not read this key.
       }
       KeyRange one = KeyRange.of(binary);
       Optional<KeyValue> found =
@@ -579,13 +596,14 @@ public final class EtcdSource implements ConfigSource {
     return binary(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Returns a text with one character for each byte. */
+  /**
+   * Returns a string with one character for each byte.
+   */
   private static String binary(byte[] bytes) {
     return new String(bytes, StandardCharsets.ISO_8859_1);
   }
 
-  // The JSON form of Protocol Buffers: bytes are base64, integers of 64 bits are texts, and members
-  // with the default value are left out. The messages have nothing of the contents.
+  // The JSON mapping of Protocol Buffers: bytes are Base64, 64-bit integers are strings, and fields with the default value are omitted. Error messages never include the content.
 
   private static KeyValue keyValue(JsonValue json, boolean deleted) {
     int added = deleted ? -1 : number(json, "version") == 1 ? 1 : 0;

@@ -4,11 +4,10 @@ import io.github.serfhandler.source.KeyLayout;
 import java.util.List;
 
 /**
- * The keys that the user of etcd may read, counted at one revision. Immutable.
- *
- * @param cluster the identity of the cluster
+ * The number of keys that the etcd user may read, counted at one revision. Immutable.
+ * @param cluster the ID of the etcd cluster
  * @param revision the revision of etcd
- * @param parts the ranges that the user may read; usually one with all keys of each pattern
+ * @param parts the ranges that the user may read; usually one full range for each pattern
  */
 record KeyCounts(String cluster, long revision, List<Part> parts) {
   /**

@@ -6,18 +6,16 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * A range of etcd's keys. Immutable. Keys are any bytes, kept as texts with one character per byte,
- * whose order is that of the bytes.
- *
+ * A range of etcd keys. Immutable. Keys are arbitrary bytes, stored as strings with one character per byte so that they sort in byte order.
  * @param from the first key
- * @param end the first key after the range; {@link #ENDLESS} if it has no end
+ * @param end the first key after the range; {@link #ENDLESS} if the range is unbounded
  */
 record KeyRange(String from, String end) {
   static final String ENDLESS = "\0";
 
   /** Returns the range of all keys with this prefix. */
   static KeyRange below(String prefix) {
-    // The first key after them: the last byte that can be incremented, incremented.
+    // The range ends at the prefix with its last byte below 0xff incremented.
     int last = prefix.length() - 1;
     while (last >= 0 && prefix.charAt(last) == 0xff) {
       last--;

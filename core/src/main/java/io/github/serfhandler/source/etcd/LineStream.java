@@ -18,16 +18,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of an HTTP response, line by line, with a maximum length of a line and a timeout.
- * Thread-safe. Requests more data while few lines wait, so that little is buffered.
+ * Reads the body of an HTTP response line by line, with a maximum line length and a timeout. Thread-safe. It applies backpressure by requesting more data only while little is buffered.
  */
 final class LineStream implements BodySubscriber<LineStream>, AutoCloseable {
-  /** A line is longer than the maximum. */
+  /**
+   * Thrown when a line exceeds the maximum length.
+   */
   static final class LineTooLongException extends IOException {
     private static final long serialVersionUID = 1L;
   }
 
-  /** With more bytes in lines that wait, no more data is requested. */
+  /**
+   * Number of buffered bytes at which no more data is requested.
+   */
   static final int MAX_WAITING = 256 * 1024;
 
   private final int maxLine;
@@ -35,7 +38,9 @@ final class LineStream implements BodySubscriber<LineStream>, AutoCloseable {
   @GuardedBy("this")
   private final Queue<byte[]> lines = new ArrayDeque<>();
 
-  /** The length of {@link #lines}. */
+  /**
+   * Total bytes in {@link #lines}.
+   */
   @GuardedBy("this")
   private int waiting;
 
@@ -157,7 +162,9 @@ final class LineStream implements BodySubscriber<LineStream>, AutoCloseable {
     return Optional.of(next);
   }
 
-  /** Returns whether a line has already come. */
+  /**
+   * Returns whether a line is available without waiting.
+   */
   synchronized boolean isReady() {
     return !lines.isEmpty();
   }

@@ -7,37 +7,37 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * What a watch has reported, and whether that is everything. Confined to one thread.
- *
- * <p>A watch can be dead without an end, for example behind a firewall, and etcd checks permissions
- * only when a watch is opened. Opening it again from time to time would detect both. But then etcd
- * reads everything that anybody has written since the last own change, and all writes wait for
- * that: half a second after 300,000 of them.
- *
- * <p>So the own keys are {@linkplain #isCurrent compared} instead. Their number and the revision of
- * the newest one change with every put and deletion. For example, 3 keys were reported, the newest
- * at revision 70. Etcd is at revision 90,000, has 3 keys and the newest at 70: the watch has missed
- * nothing, and a later one can start at 90,001. With 2 keys or the newest at 80,000, a change is on
- * its way or lost. If the watch is then silent for another pause, it is dead.
- *
- * <p>The pause between two comparisons grows from 5 to 30 s, as long as they find nothing.
+ * Tracks the changes that an etcd watch has reported, and detects a watch that has silently died. Confined to one thread.
+ * <p>A watch can die without its connection closing, for example behind a firewall, and etcd checks permissions only when a watch is opened. Reopening the watch periodically would detect both. However, etcd would then read all writes to any key since the last change in the watched range, and block other writes meanwhile: half a second after 300,000 writes.
+ * <p>The watched keys are therefore {@linkplain #isCurrent compared} instead. Every put or deletion changes their number or their newest revision. For example, 3 keys were reported, the newest at revision 70. If etcd is at revision 90,000 and has 3 keys with the newest at 70, the watch has missed nothing, and a later watch can start at 90,001. If it has 2 keys, or the newest is at 80,000, a change is in transit or lost. If the watch then stays silent for another interval, it is dead.
+ * <p>The interval between comparisons grows from 5 to 30 s while they find no difference.
  */
 final class WatchProgress {
-  /** The longest pause, as a multiple of the shortest. */
+  /**
+   * The maximum interval between comparisons, as a multiple of the minimum.
+   */
   static final int MAX_PAUSE = 6;
 
-  /** Etcd would need much memory to find the newest of more keys. */
+  /**
+   * Maximum number of keys for which the newest revision is queried. etcd would need too much memory to sort more.
+   */
   static final long MAX_COMPARED = 20_000;
 
-  /** The watch of more keys is dead after this time: etcd sends a sign of life every 10 minutes. */
+  /**
+   * Silence after which the watch of a range with more than {@link #MAX_COMPARED} keys is considered dead. etcd sends a progress notification every 10 minutes.
+   */
   static final Duration MAX_SILENCE = Duration.ofMinutes(25);
 
-  /** Asks etcd for the revision of the newest change of the keys in a range. */
+  /**
+   * Queries etcd for the newest modification revision in a range.
+   */
   interface Newest {
     long of(KeyRange range) throws EtcdException, InterruptedException;
   }
 
-  /** What was reported of a range: all changes up to a revision, and the number of keys then. */
+  /**
+   * The progress of one range: the revision up to which all changes were reported, and the number of keys at that revision.
+   */
   private record Reported(KeyRange range, long revision, long count) {}
 
   private final List<Reported> reported = new ArrayList<>();
@@ -50,14 +50,16 @@ final class WatchProgress {
   /** Whether the last comparison found a change that the watch had not reported. */
   private boolean isSuspect;
 
-  /** Begins after a listing, which reported these keys at this revision. */
+  /**
+   * Starts tracking after a listing that reported these ranges at this revision.
+   */
   WatchProgress(List<Part> listed, long revision, Duration minPause, LongSupplier nanoTime) {
     for (Part part : listed) {
       reported.add(new Reported(part.range(), revision, part.count()));
     }
     this.minPause = minPause.toNanos();
     this.nanoTime = nanoTime;
-    this.pause = this.minPause / 2; // Doubled by the comparison before the watch is opened.
+    this.pause = this.minPause / 2; // The comparison before the watch is opened doubles this value.
     this.lastAnswer = nanoTime.getAsLong();
     this.nextCheck = lastAnswer + pause;
   }
@@ -75,17 +77,18 @@ final class WatchProgress {
     return Duration.ofNanos(nextCheck - nanoTime.getAsLong());
   }
 
-  /** Records a sign of life without changes. */
+  /**
+   * Records a progress notification without changes.
+   */
   void answered() {
     lastAnswer = nanoTime.getAsLong();
   }
 
   /**
    * Records changes that the watch has reported.
-   *
    * @param range the index of their range
-   * @param revision that of the last one
-   * @param added how many keys were added; negative if more were deleted
+   * @param revision the revision of the last change
+   * @param added the net number of added keys; negative if more were deleted
    */
   void changed(int range, long revision, long added) {
     answered();
@@ -99,19 +102,18 @@ final class WatchProgress {
 
   /**
    * Compares the keys in etcd with the reported ones.
-   *
-   * @return false if only a new listing can tell what has changed
+   * @return false if a new listing is needed to find out what has changed
    */
   boolean isCurrent(KeyCounts now, Newest newest) throws EtcdException, InterruptedException {
     List<KeyRange> ranges = reported.stream().map(Reported::range).toList();
     if (!now.ranges().equals(ranges)) {
-      return false; // The user may read more or less than before.
+      return false; // The user's permissions have changed.
     }
     boolean isChanged = false;
     for (int i = 0; i < ranges.size(); i++) {
       Reported before = reported.get(i);
       if (now.revision() < before.revision()) {
-        return false; // Restored from a backup, or rebuilt.
+        return false; // etcd was restored from a backup or rebuilt.
       }
       long count = now.parts().get(i).count();
       if (now.revision() > before.revision() && isChanged(before, count, newest)) {

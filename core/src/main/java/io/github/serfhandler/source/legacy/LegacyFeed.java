@@ -10,9 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls a source that was written for earlier builds. Its method {@code follow} lists the store,
- * waits, and begins again; here an exception leaves it after each listing. Confined to the thread
- * of the source.
+ * Adapts a source that was written for older releases. Such a source lists its keys in an endless loop in {@code follow}; this feed throws an exception to leave that loop after each listing. Confined to the thread of the source.
  */
 @SuppressWarnings("deprecation")
 public final class LegacyFeed implements SourceFeed {
@@ -30,7 +28,8 @@ public final class LegacyFeed implements SourceFeed {
     try {
       source.follow(earlier);
     } catch (SourceException | RuntimeException e) {
-      if (earlier.result == null) { // Otherwise it is ours, perhaps wrapped by the source.
+      // Otherwise the exception is our EndOfListing, possibly wrapped by the source.
+      if (earlier.result == null) {
         throw e;
       }
     }
@@ -74,7 +73,9 @@ public final class LegacyFeed implements SourceFeed {
     feed.skipped(name, reason);
   }
 
-  /** The listing that such a source fills. */
+  /**
+   * The listing object into which a legacy source reports its entries.
+   */
   private final class Listing extends SourceListing {
     Listing(String store) {
       super(store, 0, false);

@@ -11,8 +11,7 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Reports that a git checkout is out of date, once that has lasted for 5 minutes: a server of git
- * may be restarted, and the next pull succeeds. Thread-safe.
+ * Reports a git checkout that has been out of date for 5 minutes. Shorter failures are ignored, because the git server may only be restarting and the next pull may succeed. Thread-safe.
  */
 final class CheckoutProblem {
   static final Duration PATIENCE = Duration.ofMinutes(5);
@@ -20,13 +19,17 @@ final class CheckoutProblem {
   private final String source;
   private final SourceLog log;
 
-  /** Returns the time in milliseconds since 1970. */
+  /**
+   * Supplies the time in milliseconds since 1970.
+   */
   private final LongSupplier millis;
 
   @GuardedBy("this")
   private Optional<Checkout> last = Optional.empty();
 
-  /** Since when it has been out of date, in milliseconds since 1970; 0 if it is not. */
+  /**
+   * Since when the checkout has been out of date, in milliseconds since 1970; 0 if it is current.
+   */
   @GuardedBy("this")
   private long since;
 
@@ -39,7 +42,9 @@ final class CheckoutProblem {
     this.millis = millis;
   }
 
-  /** Looks at the present state. */
+  /**
+   * Records the current state of the checkout, and logs when a problem begins or ends.
+   */
   synchronized void update(Checkout now) {
     last = Optional.of(now);
     if (now.problem().isEmpty()) {
@@ -57,7 +62,9 @@ final class CheckoutProblem {
     }
   }
 
-  /** Returns the last state; empty if the store is no checkout. */
+  /**
+   * Returns the last state; empty if the source is not a git checkout.
+   */
   synchronized Optional<Checkout> last() {
     return last;
   }

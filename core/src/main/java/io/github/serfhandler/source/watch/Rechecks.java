@@ -10,8 +10,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When keys are compared with their store again. Thread-safe. The pauses of a key grow until it
- * changes in the store, so that two publishers who disagree cost few messages.
+ * Schedules keys for another comparison with their source. Thread-safe. The delay of a key backs off until the key changes in the source, so that two publishers that disagree cause few messages.
  */
 final class Rechecks {
   private static final Duration MIN_PAUSE = Duration.ofMillis(300);
@@ -20,9 +19,8 @@ final class Rechecks {
   private final LongSupplier nanoTime;
 
   /**
-   * When a key is compared.
-   *
-   * @param isRejected whether a rule has rejected it since another key was published
+   * The scheduled comparison of a key.
+   * @param isRejected whether a validation rule has rejected the key since another key was last published
    */
   private record Due(long time, boolean isRejected) {
     Due atMost(long latest) {
@@ -43,12 +41,16 @@ final class Rechecks {
     this.nanoTime = nanoTime;
   }
 
-  /** Compares a key after a pause that grows; one that waits already keeps its time. */
+  /**
+   * Schedules a comparison with exponential backoff. A key that is already scheduled keeps its time.
+   */
   void later(Key key) {
     later(key, MAX_PAUSE);
   }
 
-  /** The same with a limit. */
+  /**
+   * Schedules a comparison with exponential backoff, but with a delay of at most {@code longest}.
+   */
   synchronized void later(Key key, Duration longest) {
     long now = nanoTime.getAsLong();
     if (now - pausesSince > 2 * MAX_PAUSE.toNanos()) {
@@ -61,23 +63,31 @@ final class Rechecks {
     }
   }
 
-  /** Begins with the shortest pause again. */
+  /**
+   * Resets the backoff of a key.
+   */
   synchronized void resetPause(Key key) {
     pauses.remove(key);
   }
 
-  /** Compares a key after this time, unless it is due earlier. */
+  /**
+   * Schedules a comparison after the given delay, unless one is due earlier.
+   */
   synchronized void after(Duration pause, Key key) {
     long time = nanoTime.getAsLong() + pause.toNanos();
     waiting.compute(key, (unused, due) -> due == null ? new Due(time, false) : due.atMost(time));
   }
 
-  /** Notes that a key waits because a rule has rejected it. */
+  /**
+   * Marks a scheduled key as rejected by a validation rule.
+   */
   synchronized void rejected(Key key) {
     waiting.computeIfPresent(key, (unused, due) -> new Due(due.time(), true));
   }
 
-  /** Compares the rejected keys after this time at the latest; returns whether there are any. */
+  /**
+   * Reschedules the rejected keys to be compared within the given delay, and returns whether there are any.
+   */
   synchronized boolean retryRejected(Duration pause) {
     long time = nanoTime.getAsLong() + pause.toNanos();
     boolean found = false;
@@ -90,7 +100,9 @@ final class Rechecks {
     return found;
   }
 
-  /** Compares all keys that wait as soon as possible. */
+  /**
+   * Makes all scheduled keys due immediately.
+   */
   synchronized void hurry() {
     long now = nanoTime.getAsLong();
     waiting.replaceAll((key, due) -> due.atMost(now));

@@ -30,28 +30,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares what a store has with this node's copy of the configuration, and says what follows.
- * Changes neither of them. Thread-safe.
- *
- * <p>A change has the store's revision as its version. If the copy has the same version or a newer
- * one with another value (the store was rebuilt, somebody published by hand, the store has no
- * revisions), the value is read from the store again and gets one more than the copy's version. So
- * the store wins, and a late report never replaces a newer value. Several nodes that follow the
- * same store choose the same versions.
- *
- * <p>Nodes may follow stores with different values of one key. A value gives way to that of another
- * store until it changes: so the value counts that has changed last, and they do not go on for
- * ever.
+ * Compares the entries of a source with this node's replica of the configuration, and decides what to publish. It changes neither of them. Thread-safe.
+ * <p>A change gets the source's revision as its version. The replica may have the same or a newer version with a different value, because the source was rebuilt, someone published manually, or the source has no revisions. The value is then reread from the source and gets the replica's version plus one. The source therefore wins, and a late notification never overwrites a newer value. Several nodes that watch the same source choose the same versions.
+ * <p>Nodes may watch different sources that disagree on a key. A value then yields to the other source's value until it changes, so the most recently changed value applies and the nodes do not overwrite each other forever.
  */
 final class SourceComparison {
   private static final String OTHER_STORE =
       "another node follows a store with another value, which counts until this one changes; remove"
           + " the key from one of the stores";
 
-  /** How long the nodes may take to say that they have a higher version. */
+  /**
+   * Maximum time that other nodes may take to respond to a first version with their higher version.
+   */
   private static final Duration ANSWER = Duration.ofMinutes(2);
 
-  /** The same for the second version, which can also be the next one of another node. */
+  /**
+   * The response time allowed if the higher version is version 2. It is shorter because version 2 may also be a regular update from another node.
+   */
   private static final Duration ANSWER_WITH_SECOND = Duration.ofSeconds(15);
 
   private final ConfigSource source;
@@ -60,10 +55,14 @@ final class SourceComparison {
   private final Broadcaster broadcaster;
   private final Sources.PublishSettings settings;
 
-  /** A value that was to replace one of another store, and the number of its version. */
+  /**
+   * A value that was published to overwrite another source's value, and its version number.
+   */
   private record Replacement(SourceValue value, long number) {}
 
-  /** The last one of each key. */
+  /**
+   * The last replacement of each key.
+   */
   private final Map<Key, Replacement> insisted = new ConcurrentHashMap<>();
 
   SourceComparison(
@@ -79,41 +78,64 @@ final class SourceComparison {
     this.settings = settings;
   }
 
-  /** What is to do with an entry. */
+  /**
+   * The action that results from comparing an entry.
+   */
   enum Outcome {
-    /** Nothing now: the store reports the key again. */
+    /**
+     * Nothing to do yet, because the source will report the key again.
+     */
     NOTHING,
-    /** The nodes have the value, or the key neither. */
+    /**
+     * The nodes already have the value, or the key was deleted and the nodes do not have it.
+     */
     UNCHANGED,
-    /** Another store has the deleted key, too, and its value counts now. */
+    /**
+     * The key was deleted, but another source also has it, and that value applies from now on.
+     */
     TAKEN_OVER,
-    /** The nodes keep a deleted key. */
+    /**
+     * The key was deleted, but the nodes keep it.
+     */
     KEPT,
-    /** The nodes get the {@link Decision#update}. */
+    /**
+     * The {@link Decision#update} is published.
+     */
     CHANGED,
-    /** The same, and it replaces a version that is not from the store. */
+    /**
+     * The update is published and overwrites a version that did not come from this source.
+     */
     REPLACED,
-    /** The nodes get the update one after the other. */
+    /**
+     * The update is published as a rolling update.
+     */
     IN_TURNS,
-    /** The value is empty, and the nodes do not have the key: a folder, or a note for later. */
+    /**
+     * The value is empty and the nodes do not have the key, so it is a folder marker or a placeholder.
+     */
     PLACEHOLDER,
     /** The value cannot be published until it changes. */
     LEFT_OUT,
-    /** The same, but something else can change, too. */
+    /**
+     * The value cannot be published now, but that may change even if the value does not.
+     */
     LEFT_OUT_FOR_NOW,
-    /** The store could not be read. */
+    /**
+     * The source could not be read.
+     */
     UNREADABLE,
-    /** Something else went wrong. */
+    /**
+     * Another error occurred.
+     */
     FAILED
   }
 
   /**
-   * What follows from an entry. Immutable.
-   *
-   * @param value what the snapshot records of the store; empty if that stays
-   * @param update what the nodes get; empty for nothing
-   * @param reason for the outcomes that have one
-   * @param hints what may surprise somebody
+   * The result of comparing an entry. Immutable.
+   * @param value the value to record in the snapshot of the source; empty to leave it unchanged
+   * @param update the update to publish; empty for none
+   * @param reason the explanation, for outcomes that have one
+   * @param hints notes on behavior that may surprise the user
    */
   record Decision(
       Outcome outcome,
@@ -123,23 +145,31 @@ final class SourceComparison {
       List<String> hints) {
     static final Decision NOTHING = of(Outcome.NOTHING, "");
 
-    /** Returns one that changes nothing. */
+    /**
+     * Returns a decision that changes nothing.
+     */
     static Decision of(Outcome outcome, String reason) {
       return new Decision(outcome, Optional.empty(), Optional.empty(), reason, List.of());
     }
 
-    /** Returns one for a value that the nodes do not get, or a key that they still have. */
+    /**
+     * Returns a decision for a value or deletion that is not published.
+     */
     static Decision notPublished(Outcome outcome, boolean isDeletion, String reason) {
       return of(outcome, reason).withValue(isDeletion ? SourceValue.DELETED : SourceValue.UNKNOWN);
     }
 
-    /** Returns one for an update that cannot be stored on this node. */
+    /**
+     * Returns a decision for an update that cannot be stored on this node.
+     */
     static Decision notStored(Key key, boolean isDeletion, String reason) {
       return notPublished(
           Outcome.FAILED, isDeletion, "cannot store " + key + ", trying again: " + reason);
     }
 
-    /** Returns one for a key that could not be compared. */
+    /**
+     * Returns a decision for a key that could not be compared.
+     */
     static Decision notCompared(Key key, Exception failure) {
       return failure instanceof SourceException
           ? of(Outcome.UNREADABLE, key + " is compared later: " + failure.getMessage())
@@ -150,21 +180,24 @@ final class SourceComparison {
       return new Decision(outcome, Optional.of(recorded), update, reason, hints);
     }
 
-    /** Returns whether another store decides which value the nodes get. */
+    /**
+     * Returns whether another source, or a later report, determines the value on the nodes.
+     */
     boolean isUpToOthers() {
       return outcome == Outcome.NOTHING || outcome == Outcome.TAKEN_OVER;
     }
 
-    /** Returns whether the key is not compared again by itself. */
+    /**
+     * Returns whether the outcome is final, so that no further comparison is scheduled.
+     */
     boolean isFinal() {
       return outcome.compareTo(Outcome.LEFT_OUT) < 0;
     }
   }
 
   /**
-   * Decides about an entry.
-   *
-   * @param isRead whether it was just read from the store itself
+   * Compares an entry with the replica and decides what to do.
+   * @param isRead whether the entry was just read directly from the source
    */
   Decision decide(SourceEntry entry, boolean isRead) throws InterruptedException {
     Key key = entry.key();
@@ -184,14 +217,15 @@ final class SourceComparison {
     }
   }
 
-  /** Lets the value of a key replace one of another store again. */
+  /**
+   * Allows the value of a key to overwrite another source's value again.
+   */
   void forget(Key key) {
     insisted.remove(key);
   }
 
   /**
-   * Has a new content go from node to node, if the settings say so. Deletions, and a new signature
-   * of the same content, go to all nodes at once.
+   * Turns a change of content into a rolling update if the settings enable that. Deletions and new signatures of unchanged content go to all nodes at once.
    */
   private Decision inTurns(Decision decision) throws InterruptedException {
     Update update = decision.update().orElse(null);
@@ -222,7 +256,9 @@ final class SourceComparison {
         .withValue(decision.value().orElseThrow().with(SourceValue.State.IN_TURNS));
   }
 
-  /** Returns what to do about a value that did not work on the nodes. */
+  /**
+   * Returns the message, with remedy, for a value whose rolling update failed.
+   */
   static String notWorking(Key key, String reason) {
     return "%s; correct it in the store, or try the same value again: serf-handler config publish %s %s FILE --rolling"
         .formatted(reason, key.product(), key.name());
@@ -256,7 +292,7 @@ final class SourceComparison {
             ? SourceValue.of(content.get(), settings.key().isPresent(), stored, snapshot.value(key))
             : SourceValue.DELETED;
     boolean isEqual = stored.filter(value::isIn).isPresent();
-    // Without a signature that the nodes accept now, it is published again for those that join.
+    // If the nodes would reject the stored signature now, publish the value again for nodes that join later.
     if (isEqual && (settings.key().isEmpty() || replica.isAccepted(key))) {
       return new Decision(Outcome.UNCHANGED, Optional.of(value), Optional.empty(), "", hints);
     }
@@ -270,7 +306,8 @@ final class SourceComparison {
           source.read(key).orElseGet(() -> SourceEntry.deleted(key, entry.revision()));
       return now.isDeletion() == entry.isDeletion()
           ? compare(now, true)
-          : Decision.NOTHING; // Changed meanwhile, which the source reports too.
+          // The key changed in the meantime, and the source will report that too.
+          : Decision.NOTHING;
     }
     if (newest.get().number() >= Version.MAX_NUMBER) {
       throw new RejectedException(
@@ -291,7 +328,7 @@ final class SourceComparison {
     }
     Update update = update(key, newest.get().number() + 1, content);
     boolean isUnchanged = !entry.isDeletion() && value.equals(last);
-    // A store that was restored from a backup counts its revisions from there.
+    // A source that was restored from a backup continues from the backup's revision.
     boolean hadLast = last.isKnown() ? stored.filter(last::isIn).isPresent() : isOfStore;
     boolean isReplaced = !isEqual && !hadLast && (entry.revision() > 0 || isUnchanged);
     if (isOfStore) {
@@ -307,8 +344,7 @@ final class SourceComparison {
   }
 
   /**
-   * Returns whether the nodes had this value before they got a newer one from another store:
-   * perhaps both are clones of a repository, and this one is pulled later.
+   * Returns whether the nodes had this value before they received a newer one from another source. Both sources may be clones of one repository, with this one pulled later.
    */
   private boolean isBehind(Key key, SourceValue value) throws InterruptedException {
     String own = Entry.STORE + source.name();
@@ -325,8 +361,7 @@ final class SourceComparison {
   }
 
   /**
-   * Returns whether the nodes had a version before this node has published its first one, and
-   * answered with it: somebody has set up the follower of a store again.
+   * Returns whether other nodes responded to this node's first version of a key with a version that they already had. This happens when the node that watches a source has been set up from scratch.
    */
   private static boolean isCorrection(Entry first, Entry next) {
     try {
@@ -340,19 +375,16 @@ final class SourceComparison {
   }
 
   /**
-   * Returns the value, without the version that a copied file of a node has. If the nodes have it
-   * as an earlier version of this program reads it, it stays so until it changes: applications may
-   * expect the number 755 for {@code 0755}, and a node with that version may follow the same store.
-   *
-   * @param notes receives what is unclear in the value
-   * @param hints receives a sentence if it stays as an earlier version reads it
+   * Parses a value and removes the version field that a file copied from a node contains. If the nodes have the value as an older release parsed it, that form is kept until the value changes: applications may expect the number 755 for {@code 0755}, and a node with the older release may watch the same source.
+   * @param notes receives notes on ambiguities in the value
+   * @param hints receives a message if the older release's form is kept
    */
   private static JsonObject parse(
       SourceEntry entry, Optional<Version> newest, Consumer<String> notes, Consumer<String> hints) {
     byte[] bytes = entry.value().orElseThrow().bytes();
     JsonObject value = entry.format().parse(bytes, notes);
     if (value.member(Update.VERSION_MEMBER).isPresent()) {
-      // A node has written a number; anything else is somebody's own member.
+      // A node writes a number here. Anything else is the user's own field and is rejected.
       long unused = Update.number(Update.VERSION_MEMBER, value);
       value = value.without(Update.VERSION_MEMBER);
     }

@@ -22,14 +22,14 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Logs the events of one source, and each problem once as long as it stays. Thread-safe. Problems
- * of more than {@value #MAX_SUBJECTS} subjects are only logged at level debug, so that nobody can
- * fill the log with them.
+ * Logs the events of one source, and logs each problem only once while it persists. Thread-safe. Beyond {@value #MAX_SUBJECTS} subjects, problems are logged only at debug level, so that they cannot flood the log.
  */
 final class SourceLog {
   static final int MAX_SUBJECTS = 1000;
 
-  /** The subject of the problem that a source has nothing. */
+  /**
+   * The subject of the problem that a source contains no keys.
+   */
   static final String EMPTY = "empty";
 
   private static final int MAX_NAME_LENGTH = 200;
@@ -42,7 +42,9 @@ final class SourceLog {
   @GuardedBy("this")
   private final Map<String, String> problems = new HashMap<>();
 
-  /** What is not published now, by its name. */
+  /**
+   * The items that are currently not published, by name.
+   */
   @GuardedBy("this")
   private final SortedMap<String, LeftOut> leftOut = new TreeMap<>();
 
@@ -51,9 +53,8 @@ final class SourceLog {
   private final Set<String> hints = new HashSet<>();
 
   /**
-   * Something that is left out.
-   *
-   * @param isProblem whether it was meant for the nodes
+   * An item of the source that is not published.
+   * @param isProblem whether the item was meant to be published
    */
   private record LeftOut(String shown, String reason, boolean isProblem) {
     @Override
@@ -76,10 +77,8 @@ final class SourceLog {
   }
 
   /**
-   * Logs that something is not published. Returns false if that is known.
-   *
-   * @param isProblem false for what is no key, which is logged and no problem: folders, notes and
-   *     files of other programs stay where they are
+   * Logs that an item is not published. Returns false if that was already logged.
+   * @param isProblem false for items that are not keys, such as folders, notes and files of other programs; these are logged but not reported as problems
    */
   synchronized boolean skipped(String name, String reason, boolean isProblem) {
     String shown = SafeText.replace(SafeText.shorten(name, MAX_NAME_LENGTH), '?');
@@ -89,7 +88,9 @@ final class SourceLog {
     return problem(name, shown + " is left out: " + reason);
   }
 
-  /** Logs the problem of a subject. Returns false if it is known. */
+  /**
+   * Logs the problem of a subject. Returns false if it was already logged.
+   */
   synchronized boolean problem(String subject, String text) {
     boolean isRemembered = problems.size() < MAX_SUBJECTS || problems.containsKey(subject);
     boolean isKnown = isRemembered && text.equals(problems.put(subject, text));
@@ -97,7 +98,9 @@ final class SourceLog {
     return !isKnown;
   }
 
-  /** Logs once what may surprise somebody, and is no problem. */
+  /**
+   * Logs a hint once. A hint describes surprising behavior that is not a problem.
+   */
   synchronized void hint(String text) {
     boolean isNew = hints.size() < MAX_SUBJECTS && hints.add(text);
     log(isNew ? Level.WARNING : Level.DEBUG, text);
@@ -109,13 +112,17 @@ final class SourceLog {
     leftOut.remove(subject);
   }
 
-  /** Forgets what was left out and is not in the store any more. */
+  /**
+   * Forgets the unpublished items that have been removed from the source.
+   */
   synchronized void retain(Predicate<String> isPresent) {
     List<String> gone = leftOut.keySet().stream().filter(isPresent.negate()).toList();
     gone.forEach(this::resolved);
   }
 
-  /** Returns the first five names that are left out, with the reason, and the number of others. */
+  /**
+   * Returns the first five unpublished items with their reasons, and the number of further ones.
+   */
   synchronized List<String> leftOut() {
     List<String> shown =
         new ArrayList<>(leftOut.values().stream().limit(MAX_SHOWN).map(LeftOut::toString).toList());
@@ -126,10 +133,9 @@ final class SourceLog {
   }
 
   /**
-   * Returns what is wrong; names with the same reason are one.
-   *
+   * Returns the current problems of the source. Items with the same reason are grouped.
    * @param keys the keys that the source has
-   * @param lost keys that were gone at once, and that the nodes keep
+   * @param lost keys that disappeared all at once and that the nodes keep
    * @param ignored the files that yield no key, with the reasons; may be empty
    */
   synchronized List<Problem> problems(Supplier<Set<Key>> keys, Set<Key> lost, String ignored) {

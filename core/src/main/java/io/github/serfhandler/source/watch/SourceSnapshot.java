@@ -22,17 +22,18 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that a store had last, with what is known of their values. The keys are saved, so that
- * deletions are noticed after a restart. Thread-safe.
- *
- * <p>A new or deleted key changes only a short file beside the one with all keys, which is written
- * again after {@value #MAX_CHANGES} of them.
+ * The last known keys of a source, with what is known about their values. The keys are persisted, so that deletions are detected after a restart. Thread-safe.
+ * <p>Adding or deleting a key rewrites only a small changes file. The main file with all keys is rewritten after {@value #MAX_CHANGES} changes.
  */
 final class SourceSnapshot {
-  /** Maximum number of keys in the file of the changes. */
+  /**
+   * Maximum number of keys in the changes file.
+   */
   static final int MAX_CHANGES = 256;
 
-  /** For a store whose name is not known. */
+  /**
+   * Placeholder for an unknown data store identity. It matches any identity.
+   */
   private static final String ANY_STORE = "any";
 
   private static final int MAX_BYTES = 16 * 1024 * 1024;
@@ -47,19 +48,29 @@ final class SourceSnapshot {
   /** Missing keys that the nodes keep; none of them is in {@link #values}. */
   private final Set<Key> retained = ConcurrentHashMap.newKeySet();
 
-  /** The last listing, with the revision of the newest change since. */
+  /**
+   * The last listing, with its revision advanced to the newest change since.
+   */
   private SourceListing last = SourceListing.INCOMPLETE;
 
-  /** Keys that were added or removed since the file was written. */
+  /**
+   * Keys that were added or removed since the main file was written.
+   */
   private final Set<Key> changes = new HashSet<>();
 
-  /** The time of the file in milliseconds, which the changes name; 0 if there is no such file. */
+  /**
+   * The generation of the main file, a timestamp in milliseconds to which the changes file refers; 0 if there is no main file.
+   */
   private long generation;
 
-  /** Whether something is not saved yet. */
+  /**
+   * Whether there are unsaved changes.
+   */
   private boolean isChanged;
 
-  /** Whether the file itself has to be written. */
+  /**
+   * Whether the main file has to be rewritten.
+   */
   private boolean isFileOld = true;
 
   SourceSnapshot(String source, FileStore store, Path file) {
@@ -75,9 +86,8 @@ final class SourceSnapshot {
   }
 
   /**
-   * Reads the file, if it is of this source.
-   *
-   * @return why it cannot be used; deletions since then are not noticed
+   * Loads the saved keys if they belong to this source.
+   * @return why the file cannot be used, in which case deletions since it was saved go undetected; otherwise empty
    */
   synchronized Optional<String> load() {
     try {
@@ -96,7 +106,7 @@ final class SourceSnapshot {
           long revision = object.required("revision").asLong();
           last = new SourceListing(object.required("lineage").asText(), revision, true);
           generation = object.member("generation").map(JsonValue::asLong).orElse(0L);
-          isFileOld = generation == 0; // Written by a version without a file of the changes.
+          isFileOld = generation == 0; // The file is from a release that had no changes file.
           loadChanges();
           isChanged |= isFirstFormat;
         }
@@ -118,9 +128,7 @@ final class SourceSnapshot {
   }
 
   /**
-   * Converts what the first format saved, of commit 67d2ff01. It named etcd's keys by a hash of the
-   * settings, and the store by a text in etcd, which is not read any more: only an older revision
-   * then shows that this is another store.
+   * Converts a file in the first format, of commit 67d2ff01. That format identified the selected etcd keys by a hash of the settings, and the data store by a marker key in etcd, which is not read any more. After the conversion, only a lower revision reveals a different data store.
    */
   private JsonObject fromFirstFormat(JsonObject saved) {
     JsonObject converted = saved.with("retained", JsonArray.of(List.of()));
@@ -194,12 +202,16 @@ final class SourceSnapshot {
     return JsonArray.ofTexts(keys.stream().map(Key::toString).sorted().toList());
   }
 
-  /** Returns whether the store was ever listed completely. */
+  /**
+   * Returns whether the source has ever been listed completely.
+   */
   synchronized boolean isListed() {
     return last.complete();
   }
 
-  /** Returns whether a listing is of another store than the last one, or of an older state. */
+  /**
+   * Returns whether a listing comes from a different data store than the last one, or has a lower revision.
+   */
   synchronized boolean isOfAnother(SourceListing listing) {
     boolean isSame = last.store().equals(ANY_STORE) || last.store().equals(listing.store());
     return last.complete() && !(isSame && listing.revision() >= last.revision());
@@ -232,12 +244,16 @@ final class SourceSnapshot {
     return Set.copyOf(values.keySet());
   }
 
-  /** Returns the value in the store; null if the store does not have the key. */
+  /**
+   * Returns the value in the source; null if the source does not have the key.
+   */
   @Nullable SourceValue value(Key key) {
     return values.get(key);
   }
 
-  /** Returns whether a key is known, or there is memory for another one. */
+  /**
+   * Returns whether a key is already known, or the key limit allows another one.
+   */
   boolean hasRoom(Key key) {
     return values.size() < maxKeys || values.containsKey(key);
   }
@@ -263,7 +279,9 @@ final class SourceSnapshot {
     forgetRetained(key);
   }
 
-  /** Records that the nodes keep a missing key, until the store has it again. */
+  /**
+   * Records that the nodes keep a missing key, until the source has it again.
+   */
   synchronized void retain(Key key) {
     remove(key);
     retained.add(key);

@@ -8,17 +8,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The state of a followed store. Immutable.
- *
- * @param name the store, as {@code etcd http://127.0.0.1:2379}
+ * The status of a watched source. Immutable.
+ * @param name the name of the source, such as {@code etcd http://127.0.0.1:2379}
  * @param state {@code starting}, {@code following}, or {@link Sources#FAILING} with the reason
- * @param lastSuccess when the store was last read, in milliseconds since 1970: now, while it
- *     reports its changes; 0 if it never was
- * @param leftOut the first keys that are not published, with the reason, and the number of others
- * @param keys how many keys it has
- * @param revision its revision; 0 if it has none
- * @param checkout what it is to git; empty if it is no checkout
- * @param counters what happened since the start, by the names in the status file
+ * @param lastSuccess when the source was last read, in milliseconds since 1970; the current time while a watch is active, and 0 if it was never read
+ * @param leftOut the first keys that are not published, with their reasons, and the number of further ones
+ * @param keys the number of keys in the source
+ * @param revision the revision of the source; 0 if it has none
+ * @param checkout the state of the git checkout; empty if the source is not a checkout
+ * @param counters event counts since startup, by their names in the status file
  */
 public record SourceStatus(
     String name,
@@ -29,18 +27,21 @@ public record SourceStatus(
     long revision,
     Optional<Checkout> checkout,
     Map<String, Long> counters) {
-  /** Copies list and map. */
   public SourceStatus {
     leftOut = List.copyOf(leftOut);
     counters = Map.copyOf(counters);
   }
 
-  /** Returns why it cannot be read; empty if it can, or was not read yet. */
+  /**
+   * Returns why the source cannot be read; empty if it can be, or has not been read yet.
+   */
   public String failure() {
     return state.startsWith(Sources.FAILING) ? state.substring(Sources.FAILING.length()) : "";
   }
 
-  /** Returns the entry of the status file. */
+  /**
+   * Returns the entry for this source in the status file.
+   */
   JsonObject json() {
     JsonObject.Builder status =
         JsonObject.builder()

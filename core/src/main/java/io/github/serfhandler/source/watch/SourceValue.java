@@ -7,29 +7,38 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a follower knows of the value that its store has for a key. Immutable.
- *
- * @param sha256 of the content, as in a {@link Version}; empty without a content
- * @param order of its members, as {@link JsonObject#order}: another order is another value
+ * What a watcher knows about the value that its source has for a key. Immutable.
+ * @param sha256 the hash of the content, as in a {@link Version}; empty if there is no content
+ * @param order the order of the JSON fields, as in {@link JsonObject#order}; a different order is a different value
  */
 record SourceValue(State state, String sha256, String order) {
-  /** What the nodes should have of the value. */
+  /**
+   * How the value relates to what the nodes should have.
+   */
   enum State {
-    /** The value was not reported yet, or cannot be used. */
+    /**
+     * The value has not been reported yet, or cannot be used.
+     */
     UNKNOWN,
-    /** The key is deleted, and that is not published yet. */
+    /**
+     * The key was deleted, and the deletion has not been published yet.
+     */
     DELETED,
-    /** The value of a preferred store counts. */
+    /**
+     * The value of another source takes precedence.
+     */
     ELSEWHERE,
-    /** The nodes should have it as it is written. */
+    /**
+     * The nodes should have the value exactly as it is written.
+     */
     AS_WRITTEN,
     /**
-     * The nodes have its members in the order of their names, as 67d2ff01 and 5235e92d published
-     * them. That stays until it changes in the store: else an update of this program would change
-     * most configuration files, and reload their readers.
+     * The nodes have the value with its fields sorted by name, as the releases 67d2ff01 and 5235e92d published it. That form is kept until the value changes in the source. Otherwise, upgrading serf-handler would change most configuration files and reload the programs that read them.
      */
     SORTED,
-    /** It goes from node to node, or did not work. */
+    /**
+     * A rolling update to the value is in progress or has failed.
+     */
     IN_TURNS
   }
 
@@ -38,11 +47,10 @@ record SourceValue(State state, String sha256, String order) {
   static final SourceValue ELSEWHERE = new SourceValue(State.ELSEWHERE, "", "");
 
   /**
-   * Returns what follows from a content in the store.
-   *
-   * @param isSigned whether the nodes get it signed, and therefore sorted
-   * @param nodes what the nodes have; empty if they do not have the key
-   * @param before the last value of the store; null if it did not have the key
+   * Returns the value to record for the content in the source.
+   * @param isSigned whether the content is published signed, and therefore sorted
+   * @param nodes the entry that the nodes have; empty if they do not have the key
+   * @param before the previous value in the source; null if the source did not have the key
    */
   static SourceValue of(
       JsonObject content, boolean isSigned, Optional<Entry> nodes, @Nullable SourceValue before) {
@@ -55,7 +63,9 @@ record SourceValue(State state, String sha256, String order) {
         : value;
   }
 
-  /** Returns the value that this store has published. */
+  /**
+   * Returns the value for a version that was published from this source.
+   */
   static SourceValue published(Version version, String order) {
     return version.deleted() ? DELETED : new SourceValue(State.AS_WRITTEN, version.sha256(), order);
   }
@@ -68,12 +78,16 @@ record SourceValue(State state, String sha256, String order) {
     return state != State.UNKNOWN;
   }
 
-  /** Returns whether a version on the nodes is what they should have of this value. */
+  /**
+   * Returns whether an entry on the nodes matches this value.
+   */
   boolean isIn(Entry entry) {
     return isIn(entry.version(), entry.order());
   }
 
-  /** Returns whether a version whose members have this order is what the nodes should have. */
+  /**
+   * Returns whether a version with the given field order matches this value.
+   */
   boolean isIn(Version version, String itsOrder) {
     return switch (state) {
       case UNKNOWN, ELSEWHERE, IN_TURNS -> false;
@@ -83,7 +97,9 @@ record SourceValue(State state, String sha256, String order) {
     };
   }
 
-  /** Returns whether both are known and differ in more than what the nodes have of them. */
+  /**
+   * Returns whether both values are known and differ in content or field order, ignoring their state.
+   */
   boolean differsFrom(SourceValue other) {
     return isKnown() && other.isKnown() && !equals(sha256.isEmpty() ? other : other.with(state));
   }

@@ -48,34 +48,45 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows one store: has a {@link SourceComparison} decide about what it reports, and publishes the
- * differences.
- *
- * <p>{@link #run} has a thread of its own, {@link #recheck} is called by the thread that publishes,
- * {@link #changed} by any.
+ * Watches one configuration source. It passes each reported entry to a {@link SourceComparison} and publishes the differences.
+ * <p>{@link #run} has its own thread, {@link #recheck} is called by the publishing thread, and {@link #changed} may be called by any thread.
  */
 final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
-  /** More changes of one listing are not sent: the other nodes find them by comparing copies. */
+  /**
+   * Maximum number of changes per listing that are broadcast. Other nodes get the rest through anti-entropy.
+   */
   static final int MAX_SENT_OF_LISTING = 100;
 
-  /** More changes of one listing are only logged at level debug. */
+  /**
+   * Maximum number of changes per listing that are logged above debug level.
+   */
   private static final int MAX_LOGGED_OF_LISTING = 10;
 
-  /** A listing that finds no changes takes at most one in so many parts of the time. */
+  /**
+   * After a listing without changes, wait at least this multiple of its duration, which limits the share of time spent on listing.
+   */
   private static final int LISTING_SHARE = 10;
 
   private static final Duration MAX_RETRY_PAUSE = Duration.ofSeconds(10);
 
-  /** Until a rejected value is tried again: a rule may have failed for another reason. */
+  /**
+   * Delay before a rejected value is retried, because a validation rule may have failed for an unrelated reason.
+   */
   private static final Duration REJECTED_PAUSE = Duration.ofMinutes(5);
 
-  /** The same after another key was published, which the rule may need. */
+  /**
+   * Delay before a rejected value is retried after another key was published, on which the validation rule may depend.
+   */
   private static final Duration REJECTED_PAUSE_AFTER_CHANGE = Duration.ofSeconds(1);
 
-  /** Until a value is compared again that another node brings to the nodes in turns. */
+  /**
+   * Delay before a value is compared again while another node is running a rolling update for it.
+   */
   private static final Duration BUSY_PAUSE = Duration.ofSeconds(20);
 
-  /** Until a value is tried again that some nodes did not accept, or that were missing. */
+  /**
+   * Delay before a value is retried if some nodes did not accept it or were unavailable.
+   */
   private static final Duration MISSING_PAUSE = Duration.ofMinutes(1);
 
   private static final String FOLLOWING = "following";
@@ -88,14 +99,18 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   private final Sources.PublishSettings settings;
   private final List<SourceWatcher> preferred;
 
-  /** The followers of stores whose values count once this one does not have a key any more. */
+  /**
+   * The watchers of lower-priority sources, whose values apply once this source loses a key.
+   */
   private final List<SourceWatcher> others = new CopyOnWriteArrayList<>();
 
   private final LongSupplier nanoTime;
   private final SourceLog log;
   private final CheckoutProblem checkout;
 
-  /** What happened since the start, by the names in the status file. */
+  /**
+   * Event counts since startup, by their names in the status file.
+   */
   private final Map<String, Long> counters =
       new ConcurrentHashMap<>(
           Map.of(
@@ -115,10 +130,14 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
   private final CountDownLatch closing = new CountDownLatch(1);
 
-  /** Why the store cannot be followed, since it last could. */
+  /**
+   * The distinct failure messages since the source was last read successfully.
+   */
   private final Set<String> failures = new HashSet<>();
 
-  /** As {@link SourceStatus#state}. */
+  /**
+   * The value for {@link SourceStatus#state}.
+   */
   private volatile String state = "starting";
 
   /** Why the source cannot be read, without the name of the source; null unless it is failing. */
@@ -127,17 +146,20 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   /** The files of the last listing that yield no key. */
   private volatile IgnoredFiles ignored = new IgnoredFiles();
 
-  /** Whether the store reports its changes now. */
+  /**
+   * Whether a watch on the source is active.
+   */
   private volatile boolean isWatching;
 
-  /** When it was last read, in milliseconds since 1970. */
+  /**
+   * When the source was last read, in milliseconds since 1970.
+   */
   private volatile long lastSuccess;
 
   /**
-   * Creates a follower that is started with {@link #run}.
-   *
+   * Creates a watcher, which is started with {@link #run}.
    * @param worker calls {@link #recheck} when it is signalled
-   * @param preferred the followers of other stores, whose values count for keys that both have
+   * @param preferred the watchers of other sources, whose values take precedence for keys that both sources have
    */
   SourceWatcher(
       ConfigSource source,
@@ -166,7 +188,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     preferred.forEach(first -> first.others.add(this));
   }
 
-  /** Follows the source until it is closed. */
+  /**
+   * Watches the source until this watcher is closed.
+   */
   void run() {
     Backoff retries = new Backoff(Duration.ofMillis(400), MAX_RETRY_PAUSE);
     try {
@@ -188,26 +212,28 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         boolean unused = closing.await(pause.toNanos(), TimeUnit.NANOSECONDS);
       }
     } catch (InterruptedException e) {
-      return; // The process ends.
+      return; // The process is shutting down.
     }
   }
 
-  /** Ends {@link #run} soon. */
+  /**
+   * Makes {@link #run} return promptly.
+   */
   void close() {
     closing.countDown();
     source.close();
   }
 
   /**
-   * Lists the store and follows its changes for as long as it reports them.
-   *
-   * @return the pause before the next listing
+   * Lists the source, and then processes its changes until its watch returns.
+   * @return the delay before the next listing
    */
   Duration follow() throws SourceException, InterruptedException {
     useClassLoaderOfSource();
     long begin = nanoTime.getAsLong();
     if (!isFollowing()) {
-      rechecks.hurry(); // What was waiting for the store is compared after the listing.
+      // Keys that were waiting for the source to recover are compared right after the listing.
+      rechecks.hurry();
     }
     Feed feed = new Feed(true);
     SourceListing listing = source.list(feed);
@@ -226,17 +252,23 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     return isLong ? rest : source.interval();
   }
 
-  /** Returns whether the last listing still counts. */
+  /**
+   * Returns whether the source has been listed and has not failed since.
+   */
   private boolean isFollowing() {
     return state.equals(FOLLOWING);
   }
 
-  /** Libraries in a user's jar look for their classes in the loader of the thread. */
+  /**
+   * Sets the context class loader, which libraries in a user's jar use to find their classes.
+   */
   private void useClassLoaderOfSource() {
     Thread.currentThread().setContextClassLoader(source.getClass().getClassLoader());
   }
 
-  /** Returns what receives the changes after a listing. */
+  /**
+   * Returns the feed that receives the changes after a listing.
+   */
   SourceFeed changes() {
     return new Feed(false);
   }
@@ -257,7 +289,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   private final class Feed implements SourceFeed {
     private final boolean listing;
 
-    /** Whether the store was not followed before. */
+    /**
+     * Whether this is a listing of a source that has never been listed completely.
+     */
     private final boolean isFirst;
 
     private final Set<Key> present = new HashSet<>();
@@ -277,7 +311,8 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         if (entry.isDeletion() || snapshot.hasRoom(entry.key())) {
           last.put(entry.key(), entry);
           if (!entry.isDeletion()) {
-            log.resolved(SourceLog.EMPTY); // A store that reports its changes is seldom listed.
+            // Clear this now, because a source with change notifications is rarely listed.
+            log.resolved(SourceLog.EMPTY);
           }
         } else if (log.problem(
             "limit",
@@ -291,7 +326,8 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       } else {
         last.values().stream()
             .filter(entry -> !entry.isDeletion())
-            .forEach(entry -> snapshot.addIfMissing(entry.key())); // A rename loses no key.
+            // Add new keys first, so that a rename does not look like a loss of keys.
+            .forEach(entry -> snapshot.addIfMissing(entry.key()));
         Set<Key> deleted =
             last.values().stream()
                 .filter(entry -> entry.isDeletion() && snapshot.value(entry.key()) != null)
@@ -352,7 +388,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       checkout.update(now);
     }
 
-    /** Returns a level for the log, or debug after many changes. */
+    /**
+     * Returns the given log level, or debug once a listing has had many changes.
+     */
     private Level level(Level level) {
       return listing && changed > MAX_LOGGED_OF_LISTING ? Level.DEBUG : level;
     }
@@ -379,7 +417,8 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
           Level.INFO, "following; " + keys(feed.present.size()) + ", " + feed.changed + " changed");
     }
     if (!isFollowing()) {
-      for (Key key : snapshot.retained()) { // Somebody may have deleted it before the start.
+      // The key may have been deleted manually before startup.
+      for (Key key : snapshot.retained()) {
         if (replica.store().newest(key).filter(Version::deleted).isPresent()) {
           snapshot.remove(key);
         }
@@ -414,9 +453,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   /**
-   * With {@link DeletePolicy#ON}, retains and returns the missing keys that are probably not
-   * deleted but, for example, not mounted: all, if they are more than one and more than half of the
-   * keys; else those of a product that had more than two keys and misses more than half of them.
+   * With {@link DeletePolicy#ON}, retains and returns the missing keys that were probably not deleted on purpose, for example because a volume is not mounted. All missing keys are retained if there are at least two and they are more than half of all keys. Otherwise, the missing keys of a product are retained if it had more than two keys and more than half of them are missing.
    */
   private Set<Key> retainLost(Set<Key> missing) {
     if (settings.deletes() != DeletePolicy.ON || missing.size() < 2) {
@@ -443,8 +480,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   /**
-   * With {@link DeletePolicy#ON}, retains and returns the missing keys whose product has no key
-   * left, and whose file is now in a place where it is not read.
+   * With {@link DeletePolicy#ON}, retains and returns the missing keys whose product has no key left and whose file has moved to a location that is not read.
    */
   private Set<Key> retainMoved(Set<Key> missing, Feed feed) {
     if (settings.deletes() != DeletePolicy.ON || missing.isEmpty()) {
@@ -463,7 +499,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     return count + (count == 1 ? " key" : " keys");
   }
 
-  /** Publishes those of the entries that differ from the copy; each has another key. */
+  /**
+   * Publishes the entries that differ from the replica. The entries must have distinct keys.
+   */
   private synchronized void compare(Collection<SourceEntry> entries, Feed feed)
       throws InterruptedException {
     List<Update> updates = new ArrayList<>();
@@ -489,8 +527,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         deleted.add(key);
       }
     }
-    // New keys are saved before they come into the copy, and deleted ones removed afterwards: so a
-    // crash in between loses no deletion.
+    // Save new keys before they enter the replica, and remove deleted keys afterwards, so that a crash in between cannot lose a deletion.
     if (!feed.listing) {
       save();
     }
@@ -502,7 +539,8 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   private Decision decide(SourceEntry entry, Feed feed) throws InterruptedException {
-    for (SourceWatcher other : preferred) { // Else the two would replace each other's value.
+    // Otherwise the two sources would keep overwriting each other's value.
+    for (SourceWatcher other : preferred) {
       if (other.has(entry.key())) {
         return entry.isDeletion()
             ? Decision.NOTHING
@@ -514,7 +552,8 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       }
     }
     Optional<SourceWatcher> next = entry.isDeletion() ? successor(entry.key()) : Optional.empty();
-    if (next.isPresent()) { // A deletion in between would take the file away for seconds.
+    // Publishing the deletion first would remove the file for several seconds.
+    if (next.isPresent()) {
       return Decision.of(
               Outcome.TAKEN_OVER,
               "%s was deleted there; now the value in the %s counts"
@@ -524,12 +563,14 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     if (!entry.isEmpty()) {
       replica.keep(entry.key().product());
     }
-    // A store without revisions has just been read completely.
+    // In a source without revisions, a listed value has just been read, so it is current.
     boolean isRead = feed.listing && entry.revision() == 0 && !entry.isDeletion();
     return comparison.decide(entry, isRead);
   }
 
-  /** Returns who has the value that counts once this store does not have a key any more. */
+  /**
+   * Returns the watcher whose value applies once this source loses a key.
+   */
   private Optional<SourceWatcher> successor(Key key) {
     return others.stream().filter(other -> other.has(key)).findFirst();
   }
@@ -539,7 +580,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     return value != null && !value.equals(SourceValue.DELETED);
   }
 
-  /** Publishes the value of a key soon that a preferred store does not have any more. */
+  /**
+   * Schedules publication of this source's value for a key that a preferred source has lost.
+   */
   private void takeOver(Key key) {
     comparison.forget(key);
     settings.rollouts().ifPresent(queue -> queue.remove(key));
@@ -547,7 +590,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     worker.signal();
   }
 
-  /** Records and reports what was decided about a key. */
+  /**
+   * Records and logs the decision for a key, and schedules a retry if one is needed.
+   */
   private void carryOut(Key key, Decision decision, Feed feed) {
     String name = key.toString();
     decision.value().ifPresent(value -> record(key, value));
@@ -598,7 +643,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     snapshot.put(key, value);
   }
 
-  /** Brings updates into the copy and sends them; returns the keys that are tried again. */
+  /**
+   * Applies updates to the replica and broadcasts them. Returns the keys that will be retried.
+   */
   @GuardedBy("this")
   private Set<Key> apply(List<Update> updates, Feed feed) throws InterruptedException {
     Set<Key> pending = new HashSet<>();
@@ -620,7 +667,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         rechecks.rejected(key);
       } else if (result.result() == Result.FAILED) {
         carryOut(key, Decision.notStored(key, update.isDeletion(), notice), feed);
-      } else { // Somebody else changed it at the same moment.
+      } else { // The key was changed concurrently.
         recheckSoon(key);
       }
     }
@@ -632,7 +679,8 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
   @Override
   public synchronized void works(Update update) throws InterruptedException {
-    String order = settings.key().isPresent() ? "" : update.order(); // Nodes sort what is signed.
+    // Nodes sort the fields of signed content.
+    String order = settings.key().isPresent() ? "" : update.order();
     snapshot.put(update.key(), SourceValue.published(update.version(), order));
     Update signed = settings.key().map(signer -> signer.sign(update)).orElse(update);
     Set<Key> unused = apply(List.of(signed), new Feed(false));
@@ -668,13 +716,17 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     }
   }
 
-  /** Compares a key again after seconds. */
+  /**
+   * Schedules another comparison of a key within a few seconds.
+   */
   private void recheckSoon(Key key) {
     rechecks.later(key, MAX_RETRY_PAUSE);
     worker.signal();
   }
 
-  /** Compares a key again if somebody else changed it in the copy. */
+  /**
+   * Schedules another comparison of a key that someone else has changed in the replica.
+   */
   @Override
   public void changed(Key key, Version version, String order) {
     if (version.deleted() && snapshot.isRetained(key)) {
@@ -682,7 +734,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     }
     SourceValue value = snapshot.value(key);
     if (SourceValue.ELSEWHERE.equals(value)) {
-      rechecks.remove(key); // The preferred store may have lost it.
+      rechecks.remove(key); // The preferred source may have lost the key.
     }
     if (value != null && value.isKnown() && !value.isIn(version, order)) {
       rechecks.later(key);
@@ -691,13 +743,13 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   /**
-   * Compares one key with the store again, if one is due.
-   *
+   * Compares one key with the source again, if one is due.
    * @return nanoseconds until the next call, at most {@code max}
    */
   long recheck(long max) throws InterruptedException {
     if (!isFollowing()) {
-      return max; // Until a listing is complete, the store may be another one than before.
+      // Until a listing has finished, the source may have a different data store than before.
+      return max;
     }
     Key key = rechecks.take();
     if (key == null) {
@@ -717,7 +769,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     return 0;
   }
 
-  /** Saves the keys of the store if they changed. */
+  /**
+   * Saves the keys of the source if they have changed.
+   */
   void save() {
     try {
       snapshot.save();
@@ -727,12 +781,13 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     }
   }
 
-  /** Returns the number of changes that were sent, since the start. */
+  /**
+   * Returns the number of changes broadcast since startup.
+   */
   long sent() {
     return sent.get();
   }
 
-  /** Returns its state. */
   SourceStatus status() {
     return new SourceStatus(
         source.name(),
@@ -745,7 +800,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         counters);
   }
 
-  /** Returns what is wrong with the store, or with what it has. Does not wait for the disk. */
+  /**
+   * Returns the problems of the source and its contents. Does not block on disk I/O.
+   */
   List<Problem> problems() {
     Set<Key> lost = settings.deletes() == DeletePolicy.ON ? snapshot.retained() : Set.of();
     List<Problem> found = new ArrayList<>(log.problems(snapshot::keys, lost, ignored.describe()));

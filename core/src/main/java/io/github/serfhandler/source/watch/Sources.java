@@ -32,19 +32,21 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Publishes the configuration of stores. Each source has a thread {@code source-NAME}; the thread
- * {@code publish} compares keys again that others changed. Starts with the first pass of discovery.
- * Thread-safe.
+ * Publishes the configuration from all configured sources. Each source has a thread {@code source-NAME}, and the thread {@code publish} rechecks keys that others have changed. The threads start with the first discovery pass. Thread-safe.
  */
 public final class Sources implements SnapshotListener, AutoCloseable {
   /** The name of the status file in {@link StateFile#FOLDER}. */
   public static final String STATUS_FILE = "watch.json";
 
-  /** The names that keys must have, for messages. */
+  /**
+   * The naming rule for keys, for use in messages.
+   */
   public static final String KEY_RULE =
       "keys of etcd must match watch.keys; files must be named PRODUCT/KEY.json, .yml or .yaml";
 
-  /** The start of the state of a source that cannot be read; the reason follows. */
+  /**
+   * Prefix of the state of a source that cannot be read. The reason follows it.
+   */
   public static final String FAILING = "failing: ";
 
   private static final long LOOK = TimeUnit.SECONDS.toNanos(1);
@@ -53,11 +55,9 @@ public final class Sources implements SnapshotListener, AutoCloseable {
 
   /**
    * How changes are published. Immutable.
-   *
-   * @param deletes what happens on the nodes when a key is deleted in a store
-   * @param key signs the updates; empty for unsigned ones
-   * @param rollouts has changes go from node to node; empty to publish them to all at once. Runs
-   *     and ends with the sources
+   * @param deletes what happens on the nodes when a key is deleted in a source
+   * @param key signs the updates; empty for unsigned updates
+   * @param rollouts publishes changes as rolling updates; empty to publish them to all nodes at once. The queue is started and closed together with the sources
    */
   public record PublishSettings(
       DeletePolicy deletes, Optional<SigningKey> key, Optional<RolloutQueue> rollouts) {}
@@ -71,7 +71,9 @@ public final class Sources implements SnapshotListener, AutoCloseable {
   private final WorkerThread worker = new WorkerThread();
   private final Set<String> seenProducts = new HashSet<>();
 
-  /** Products that no node has belonged to so far, each with its {@link Nearest#hint}. */
+  /**
+   * Products that have keys but have never had a node, each with its {@link Nearest#hint}.
+   */
   private volatile Map<String, String> unknownProducts = Map.of();
 
   private volatile Set<String> products = Set.of();
@@ -79,10 +81,8 @@ public final class Sources implements SnapshotListener, AutoCloseable {
   private long nextStatus = System.nanoTime();
 
   /**
-   * Prepares to follow sources.
-   *
-   * @param sources by a short name for threads and files, as {@code etcd}; the first that has a key
-   *     counts; closed with this
+   * Creates the watchers for the sources without starting them.
+   * @param sources the sources by a short name for threads and files, such as {@code etcd}. The first source that has a key takes precedence. They are closed with this object
    * @param replica this node's copy of the configuration
    * @param confDir the configuration directory
    */
@@ -143,14 +143,17 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     return wait;
   }
 
-  /** Returns what is wrong with the stores, and products with misspelt names. Thread-safe. */
+  /**
+   * Returns the problems of the sources, and products whose names seem to be misspelled. Thread-safe.
+   */
   public List<Problem> problems() {
     List<Problem> found = new ArrayList<>();
     followers.forEach(follower -> found.addAll(follower.problems()));
     followers.forEach(follower -> found.addAll(follower.ignoredFiles(products)));
     unknownProducts.forEach(
         (product, hint) -> {
-          if (!hint.isEmpty()) { // Others may get nodes later, or are folders of other programs.
+          // Products without a similar name may get nodes later, or are directories of other programs.
+          if (!hint.isEmpty()) {
             found.add(
                 Problem.warning(
                         ProblemCode.PRODUCT_WITHOUT_NODES, "no node has the keys of " + product)
@@ -161,7 +164,9 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     return found;
   }
 
-  /** Adds the metrics of the stores. Thread-safe. */
+  /**
+   * Reports the metrics of the sources. Thread-safe.
+   */
   public void collect(MetricSink sink) {
     for (SourceStatus status : statuses()) {
       status.checkout().ifPresent(git -> collect(status.name(), git, sink));
@@ -189,7 +194,9 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     }
   }
 
-  /** Returns the state of each store. Thread-safe. */
+  /**
+   * Returns the status of each source. Thread-safe.
+   */
   public List<SourceStatus> statuses() {
     return followers.stream().map(SourceWatcher::status).toList();
   }
@@ -200,24 +207,27 @@ public final class Sources implements SnapshotListener, AutoCloseable {
       return;
     }
     nextStatus = now + BETWEEN_STATUS;
-    followers.forEach(SourceWatcher::save); // A deletion is saved after it was published.
+    followers.forEach(SourceWatcher::save); // A deletion is saved only after it has been published.
     statusFile.writeStatus(
         JsonObject.builder()
             .put("sources", JsonArray.of(statuses().stream().map(SourceStatus::json).toList()))
             .put("sent", followers.stream().mapToLong(SourceWatcher::sent).sum())
-            // Read by scripts for earlier builds, which had a queue of their own.
+            // Kept for scripts written for older releases, which had a separate send queue.
             .put("waiting", 0)
             .put("sendFailures", 0));
     findUnknownProducts();
   }
 
-  /** Finds the products that a store has keys of, and that no node has belonged to so far. */
+  /**
+   * Finds the products for which a source has keys but which have never had a node.
+   */
   private void findUnknownProducts() {
     Set<String> known = products;
     if (known.isEmpty()) {
-      return; // The node has not joined the others yet.
+      return; // This node has not joined the cluster yet.
     }
-    seenProducts.addAll(known); // The only node of a product may be restarting.
+    // Remember all products, because the only node of a product may be restarting.
+    seenProducts.addAll(known);
     Map<String, String> found = new TreeMap<>();
     for (String product : replica.withKept(Set.of())) {
       if (!seenProducts.contains(product)) {
@@ -234,7 +244,9 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     unknownProducts = found;
   }
 
-  /** Ends the sources within seconds and saves their state. */
+  /**
+   * Stops the sources within a few seconds and saves their state.
+   */
   @Override
   public void close() {
     followers.forEach(SourceWatcher::close);
@@ -246,7 +258,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     try {
       worker.join(Duration.ofMillis(GRACE_MILLIS));
       for (Thread thread : threads) {
-        // An interrupt at once would close a file that is being written.
+        // Wait first, because an immediate interrupt would close a file that is being written.
         thread.join(GRACE_MILLIS);
         thread.interrupt();
         thread.join(GRACE_MILLIS);

@@ -5,15 +5,13 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Recognises a file that is meant for another tool, and says what to do with it. Stateless.
- *
- * <p>Recognition is a guess, so it does not decide whether a file is valid: it explains a file that
- * its reader has rejected, or causes a warning. For example, a JSON string may contain <code>
- * {{ .Name }}</code>, but outside of quotes these signs show an unrendered template. The only
- * exception is {@link #unreadable}. No result quotes the file.
+ * Recognizes a file that is meant for another tool, and advises what to do with it. Stateless.
+ * <p>Recognition is heuristic, so it does not decide whether a file is valid: it only explains a file that its parser has rejected, or causes a warning. For example, a JSON string may contain <code> {{ .Name }}</code>, but outside of quotes these braces indicate an unrendered template. The only exception is {@link #unreadable}. No result quotes the file.
  */
 public final class ForeignFile {
-  /** The start of a file suffices, and bounds the time that the patterns take. */
+  /**
+   * Number of characters examined. The start of a file is enough, and the limit bounds the time for pattern matching.
+   */
   private static final int MAX_CHARS = 64 * 1024;
 
   private record Kind(Pattern sign, String advice) {
@@ -154,7 +152,9 @@ public final class ForeignFile {
         : first(List.of(SOPS), text).or(() -> first(WITHOUT_OUR_TAGS, text));
   }
 
-  /** Explains a settings file, or a file to publish, that its reader has rejected. */
+  /**
+   * Explains a settings file, or a file to publish, that its parser has rejected.
+   */
   public static Optional<String> rejectedData(String text) {
     return unreadable(text)
         .or(() -> first(EXPORTS, text))

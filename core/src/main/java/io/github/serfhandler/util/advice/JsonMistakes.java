@@ -1,10 +1,14 @@
 package io.github.serfhandler.util.advice;
 
-/** Names what people write instead of JSON, such as {@code True} and single quotes. Stateless. */
+/**
+ * Describes common mistakes in JSON, such as {@code True} and single quotes. Stateless.
+ */
 public final class JsonMistakes {
   private JsonMistakes() {}
 
-  /** Names what begins at an index, never what may be secret; empty if it is no known mistake. */
+  /**
+   * Describes the token at an index without quoting anything that may be secret. Returns an empty string if the token is not a known mistake.
+   */
   public static String at(String text, int index) {
     if (index == text.length()) {
       return "the end";

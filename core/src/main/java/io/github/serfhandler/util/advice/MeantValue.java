@@ -12,15 +12,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds what somebody meant with a value that cannot be used, for messages: {@code 10sec} is {@code
- * 10s}. Stateless.
+ * Guesses the intended form of an invalid value for use in error messages, such as {@code 10s} for {@code 10sec}. Stateless.
  */
 public final class MeantValue {
   private static final Pattern IN_HOME = Pattern.compile("(?:~|\\$HOME|\\$\\{HOME})(/[^$]*)?");
 
   private MeantValue() {}
 
-  /** Returns a duration in the units of other programs, as {@code 1.5h}, {@code 30 min}. */
+  /**
+   * Parses a duration in the notation of other programs, such as {@code 1.5h} or {@code 30 min}.
+   */
   public static Optional<Duration> duration(String text) {
     String typed = text.strip().toLowerCase(Locale.ROOT);
     if (typed.startsWith("p")) {
@@ -54,7 +55,9 @@ public final class MeantValue {
     };
   }
 
-  /** Returns a fraction that is written as {@code 50%} or {@code 0,5}. */
+  /**
+   * Converts a fraction written as {@code 50%} or {@code 0,5} to decimal notation.
+   */
   public static Optional<String> fraction(String text) {
     Matcher percent = Pattern.compile("(\\d{1,2})\\s*%").matcher(text);
     if (percent.matches()) {
@@ -63,7 +66,9 @@ public final class MeantValue {
     return Optional.of(text.replace(',', '.')).filter(typed -> typed.matches("0\\.\\d{1,9}"));
   }
 
-  /** Returns the address of a server, or several, that an almost valid text means. */
+  /**
+   * Suggests one or more valid server addresses for an almost valid text.
+   */
   public static Optional<String> address(String text, Predicate<String> isValid) {
     String bare = text.strip().replaceFirst("^\\w+://", "").replaceFirst("/$", "");
     int colon = bare.lastIndexOf(':');
@@ -80,8 +85,7 @@ public final class MeantValue {
   }
 
   /**
-   * Returns what keeps a path from being the one that is meant, with the remedy, so that no
-   * directory with the name {@code ~} is made; empty if nothing does. One that exists is meant so.
+   * Returns why a path is probably a mistake, with the remedy, or an empty string if it looks right. This prevents, for example, creating a directory named {@code ~}. A path that exists is assumed to be intended.
    */
   public static String problem(Path path) {
     Path above = path.isAbsolute() ? path.getRoot() : Path.of("");

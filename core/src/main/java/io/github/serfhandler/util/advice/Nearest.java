@@ -5,16 +5,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds the name that a user probably meant: of a command, option, setting, tag, product, key or
- * node. All of them have the one rule of {@link #to}. Stateless.
+ * Suggests the name that a user probably meant, for commands, options, settings, tags, products, keys and nodes. All of them use the rule in {@link #to}. Stateless.
  */
 public final class Nearest {
   private Nearest() {}
 
   /**
-   * Returns the word with the fewest edits (insert, delete, replace, swap two neighbours) from what
-   * was typed; empty if that is more than three, or more than a third of its characters, or all of
-   * them. One that differs only in letter case, {@code _}, {@code -} and dots is the nearest.
+   * Returns the word with the smallest edit distance (insertions, deletions, substitutions and transpositions) from the typed text. The distance may be at most three and at most a third of the word's length, except that one edit is allowed for any word of two or more characters. A word that differs only in case, {@code _}, {@code -} and dots always wins. Returns empty if no word qualifies.
    */
   public static Optional<String> to(String typed, List<String> words) {
     String best = null;
@@ -39,7 +36,8 @@ public final class Nearest {
 
   private static String letters(String word) {
     StringBuilder letters = new StringBuilder(word.length());
-    String plain = Normalizer.normalize(word, Normalizer.Form.NFKC); // Also of full-width letters.
+    // This also normalizes full-width letters.
+    String plain = Normalizer.normalize(word, Normalizer.Form.NFKC);
     for (int i = 0; i < plain.length(); i++) {
       char c = plain.charAt(i);
       if (c != '_' && c != '-' && c != '.') {

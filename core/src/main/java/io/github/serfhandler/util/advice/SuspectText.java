@@ -5,25 +5,30 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Names what its author did not mean to have in a text: characters that nobody sees or that look
- * like others, and what git or a tool for secrets has put in the place of a value. Stateless.
+ * Describes content that the author of a text did not intend: invisible or look-alike characters, and placeholders that git or a secrets tool has put in place of a value. Stateless.
  */
 public final class SuspectText {
-  /** Begin the lines that git puts around two versions of a text. */
+  /**
+   * The markers of a git merge conflict.
+   */
   private static final List<String> CONFLICT = List.of("<<<<<<<", "=======", ">>>>>>>");
 
   private static final String CONFLICT_REMEDY = ", a conflict in git that nobody has resolved";
 
   private static final String LFS = "a pointer of Git LFS instead of the file (run git lfs pull)";
 
-  /** What begins so can only be read with its tool. */
+  /**
+   * Prefixes of content that only the tool that produced it can read.
+   */
   private static final Map<String, String> UNPROCESSED =
       Map.of(
           "$ANSIBLE_VAULT;", "what Ansible Vault has encrypted (run ansible-vault decrypt)",
           "ENC[AES256_GCM,", "what SOPS has encrypted (run sops -d)",
           "version https://git-lfs.", LFS);
 
-  /** The same, but applications may decrypt such values themselves. */
+  /**
+   * Prefixes of encrypted content that applications may decrypt themselves.
+   */
   private static final Map<String, String> ENCRYPTED =
       Map.of(
           "-----BEGIN PGP MESSAGE-----", "what PGP has encrypted (run gpg --decrypt)",
@@ -34,8 +39,7 @@ public final class SuspectText {
   private SuspectText() {}
 
   /**
-   * Names what a tool has put in the place of a value, if nothing but this tool can read it: {@code
-   * what SOPS has encrypted (run sops -d)}. The result is ASCII.
+   * Describes a merge conflict, or content that only the tool that produced it can read, such as {@code what SOPS has encrypted (run sops -d)}. The result is ASCII.
    */
   public static Optional<String> unprocessed(String text) {
     int conflict = text.indexOf(CONFLICT.get(0) + " ");
@@ -47,7 +51,9 @@ public final class SuspectText {
         : ofTool(UNPROCESSED, text, 0);
   }
 
-  /** Names what has encrypted a text that an application may decrypt itself. */
+  /**
+   * Describes the encryption of a text that an application may decrypt itself.
+   */
   public static Optional<String> encrypted(String text) {
     return ofTool(ENCRYPTED, text, 0);
   }
@@ -61,7 +67,9 @@ public final class SuspectText {
     return Optional.empty();
   }
 
-  /** Names the first character of a text that is often taken for another one, or for none. */
+  /**
+   * Describes the first look-alike or invisible character in a text.
+   */
   public static Optional<String> confusing(String text) {
     for (int i = 0; i < text.length(); i++) {
       Optional<String> found = confusing(text, i);
@@ -73,8 +81,7 @@ public final class SuspectText {
   }
 
   /**
-   * Names the character at an index if it is often taken for another one, or for none: {@code a
-   * no-break blank (U+00A0)}. The result is ASCII.
+   * Describes the character at an index if it is a look-alike or invisible, such as {@code a no-break blank (U+00A0)}. The result is ASCII.
    */
   public static Optional<String> confusing(String text, int index) {
     if (index >= text.length()) {
@@ -88,7 +95,8 @@ public final class SuspectText {
         return Optional.of(mark + CONFLICT_REMEDY);
       }
     }
-    if (index == 0 && text.startsWith("version https:")) { // What follows may be a blanked comment.
+    // The rest of the URL may have been blanked out as a comment.
+    if (index == 0 && text.startsWith("version https:")) {
       return Optional.of(LFS);
     }
     Optional<String> tool =

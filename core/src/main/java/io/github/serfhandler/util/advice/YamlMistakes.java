@@ -6,13 +6,14 @@ import org.snakeyaml.engine.v2.exceptions.Mark;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 
 /**
- * Says what is wrong with a text that is not YAML, in the words of those who wrote it. Unlike those
- * of the library, the messages quote nothing of the text, which may be secret. Stateless.
+ * Explains YAML syntax errors in terms that users understand. Unlike the library's messages, these never quote the text, which may be secret. Stateless.
  */
 public final class YamlMistakes {
   private YamlMistakes() {}
 
-  /** Returns the cause and the remedy in one line, without the place that the library names. */
+  /**
+   * Returns the cause and the remedy in one line, without the position that the library reports.
+   */
   public static String cause(String text, MarkedYamlEngineException error) {
     int line = error.getProblemMark().map(Mark::getLine).orElse(0);
     return confusingNear(text, line).orElseGet(() -> describe(text, error));
@@ -70,7 +71,9 @@ public final class YamlMistakes {
     return "look for a missing quote, or a missing blank after a colon";
   }
 
-  /** Finds the line above that should have a colon: {@code name:value}, {@code name = value}. */
+  /**
+   * Detects a preceding line that lacks a colon and a space, such as {@code name:value} or {@code name = value}.
+   */
   private static Optional<String> withoutColon(String text, MarkedYamlEngineException error) {
     List<String> lines =
         text.lines().limit(error.getProblemMark().map(Mark::getLine).orElse(0)).toList();
@@ -86,7 +89,9 @@ public final class YamlMistakes {
     return Optional.empty();
   }
 
-  /** Whether a value or a line begins with a placeholder, as in Jinja and Helm. */
+  /**
+   * Returns whether a value or a line begins with a template placeholder, as in Jinja and Helm.
+   */
   private static boolean isTemplate(String line, int at) {
     return (line.startsWith("{{", at) || line.startsWith("{%", at))
         && (at == 0
@@ -95,11 +100,8 @@ public final class YamlMistakes {
   }
 
   /**
-   * Returns the first character that is {@linkplain SuspectText#confusing often taken for another},
-   * or a tab before the text, of a line or of the one before it: {@code line 2 has a tab, which
-   * cannot indent, in column 1}.
-   *
-   * @param last the line, from 0
+   * Describes the first {@linkplain SuspectText#confusing look-alike character}, indenting tab or template placeholder in a line or in the line before it, such as {@code line 2 has a tab, which cannot indent, in column 1}.
+   * @param last the zero-based line number
    */
   public static Optional<String> confusingNear(String text, int last) {
     List<String> lines = text.lines().limit(last + 1L).toList();

@@ -11,11 +11,12 @@ import org.snakeyaml.engine.v2.exceptions.Mark;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
 
 /**
- * The lines of a YAML document in which other programs read something else, such as {@code NO},
- * which is false in YAML 1.1. Confined to one thread.
+ * Collects the lines of a YAML document that other programs interpret differently, such as {@code NO}, which is false in YAML 1.1. Confined to one thread.
  */
 public final class YamlNotes {
-  /** What other programs may read. */
+  /**
+   * The kinds of ambiguity.
+   */
   private enum Kind {
     NUMBER("text, not a number,"),
     TRUTH("text, neither true nor false,"),
@@ -42,7 +43,6 @@ public final class YamlNotes {
 
   private final Map<Kind, List<Integer>> lines = new EnumMap<>(Kind.class);
 
-  /** Creates the notes of a document that has not been read yet. */
   public YamlNotes() {}
 
   /** Notes a scalar that was read as a number. */
@@ -55,7 +55,9 @@ public final class YamlNotes {
     }
   }
 
-  /** Notes a scalar that was read as null: {@code color: #fff} is one. */
+  /**
+   * Notes a scalar that was read as null, such as the value in {@code color: #fff}.
+   */
   public void nothing(ScalarNode scalar) {
     Mark start = scalar.getStartMark().orElseThrow();
     int[] text = start.getBuffer();
@@ -107,12 +109,15 @@ public final class YamlNotes {
 
   private void add(Kind kind, ScalarNode scalar) {
     Mark start = scalar.getStartMark().orElseThrow();
-    if (start.getBuffer()[start.getPointer()] != '!') { // With !!str there is one reading.
+    // An explicit tag such as !!str removes the ambiguity.
+    if (start.getBuffer()[start.getPointer()] != '!') {
       lines.computeIfAbsent(kind, unused -> new ArrayList<>()).add(start.getLine() + 1);
     }
   }
 
-  /** Returns them in one line, with the remedy and without any value; empty if there are none. */
+  /**
+   * Returns all notes in one line, with the remedy and without any value; empty if there are none.
+   */
   public Optional<String> text() {
     if (lines.isEmpty()) {
       return Optional.empty();

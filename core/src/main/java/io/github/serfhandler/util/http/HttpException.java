@@ -1,14 +1,15 @@
 package io.github.serfhandler.util.http;
 
-/** Rejects a request with a status and a line of text. */
+/**
+ * Thrown to reject a request with an HTTP status and a one-line message.
+ */
 public final class HttpException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final int status;
 
   /**
-   * Creates one.
-   *
+   * Creates an exception without a stack trace.
    * @param message the body of the response; explains how to fix the request
    */
   public HttpException(int status, String message) {

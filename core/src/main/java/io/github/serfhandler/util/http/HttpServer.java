@@ -61,15 +61,15 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP/1.1 server at a port, at a Unix socket, or at both. Thread-safe.
- *
- * <p>All requests pass the same checks before a handler sees them: the size of headers and body,
- * the token, and whether a web page in a browser has sent them. Requests that wait hold no thread.
+ * An HTTP/1.1 server on a TCP port, a Unix socket, or both. Thread-safe.
+ * <p>Every request passes the same checks before it reaches a handler: the size of its headers and body, the token, and whether it is a cross-site request from a browser. Long-polling requests hold no thread.
  */
 public final class HttpServer implements AutoCloseable {
   private static final String STOPPING = "serf-handler is stopping";
 
-  /** Requests that wait for a change get 4 of 5 connections at most. */
+  /**
+   * Long-polling requests may use at most 4 of 5 connections.
+   */
   private static final int WAITING_SHARE = 4;
 
   private static final int ALL_SHARES = 5;
@@ -80,32 +80,46 @@ public final class HttpServer implements AutoCloseable {
   /** Default of {@link Options#timeout}. */
   public static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  /** For connections without a request. */
+  /**
+   * Timeout for connections without a request in progress.
+   */
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
 
   private static final int MIN_ACCEPT_QUEUE = 64;
   private static final int MAX_THREADS = 8;
 
-  /** One accepts connections, and one waits for what they send. */
+  /**
+   * Threads per connector: one acceptor and one selector.
+   */
   private static final int SOCKET_THREADS = 2;
 
-  /** One answers, also while this user may start no more threads. */
+  /**
+   * Includes one thread for requests, so that the server responds even when the user's thread limit is reached.
+   */
   private static final int MIN_THREADS = SOCKET_THREADS + 1;
 
   private static final int MAX_HEADER_BYTES = 8 * 1024;
 
-  /** Shorter bodies fit into one packet anyway. */
+  /**
+   * Minimum body size for compression. Shorter bodies fit into one packet anyway.
+   */
   private static final int MIN_COMPRESSED_BYTES = 1400;
 
-  /** How much longer than {@link Options#timeout} a client may read that makes some progress. */
+  /**
+   * Total time that a slow but progressing client may take to read a response, as a multiple of {@link Options#timeout}.
+   */
   private static final int READ_TIMEOUTS = 12;
 
-  /** The others of 4 are for connections whose requests are being answered, or wait. */
+  /**
+   * At most one in this many connections may be idle. The rest are for requests that are being handled or are long-polling.
+   */
   private static final int IDLE_SHARE = 4;
 
   private static final int MIN_IDLE = 100;
 
-  /** Responses that need not be counted, as the number of connections is limited. */
+  /**
+   * Responses up to this size are not counted against the memory limit, because the number of connections is limited.
+   */
   private static final int SMALL_BYTES = 16 * 1024;
 
   private static final Pattern PARENT = Pattern.compile("/\\.\\.(/|$)");
@@ -113,15 +127,12 @@ public final class HttpServer implements AutoCloseable {
   private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|\\[.*]");
 
   /**
-   * Immutable.
-   *
-   * @param address where it listens; port 0 for a free one; null if it only has a Unix socket. A
-   *     name is resolved when the port is opened
-   * @param token what requests must send; empty if they need none
-   * @param maxBodyBytes maximum size of a request's body
-   * @param maxConnections one more waits for its turn, or until it can replace an idle one; fewer
-   *     if this is more than half of the files that the process may open
-   * @param timeout for the body of a request, and for a client that does not read its response
+   * The settings of a server. Immutable.
+   * @param address the listen address, with port 0 for any free port; null if there is only a Unix socket. A host name is resolved when the port is opened
+   * @param token the token that requests must send; empty if none is required
+   * @param maxBodyBytes maximum size of a request body
+   * @param maxConnections maximum number of connections, capped at half of the file descriptor limit. A further client waits until a connection closes or an idle one can be evicted
+   * @param timeout for receiving the body of a request, and for a client that does not read its response
    * @param tls the server's certificate; empty for plain HTTP
    */
   public record Options(
@@ -131,7 +142,9 @@ public final class HttpServer implements AutoCloseable {
       int maxConnections,
       Duration timeout,
       Optional<SSLContext> tls) {
-    /** Plain HTTP with the default limits. */
+    /**
+     * Creates options for plain HTTP with the default limits.
+     */
     public Options(InetSocketAddress address, Optional<String> token, int maxBodyBytes) {
       this(address, token, maxBodyBytes, MAX_CONNECTIONS, TIMEOUT, Optional.empty());
     }
@@ -143,13 +156,15 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  /** What answers a method at a path; {@code open} needs no token. */
+  /**
+   * The handler for a method and path. An {@code open} route needs no token.
+   */
   private record Route(RequestHandler handler, boolean open, int maxBodyBytes) {}
 
   private final Options options;
   private final System.Logger log;
   private final Server server;
-  // Jetty's own queue loads 250 classes for managing Java, to find out the size of a pointer.
+  // Jetty's own queue would load 250 JMX classes just to determine the pointer size.
   private final QueuedThreadPool threads =
       new QueuedThreadPool(MAX_THREADS, MIN_THREADS, new LinkedBlockingQueue<>());
   private final HttpConfiguration http = new HttpConfiguration();
@@ -165,19 +180,27 @@ public final class HttpServer implements AutoCloseable {
   private final int maxConnections;
   private final WaitingRequests waiting;
 
-  /** The answers to requests that wait, by the number of the request. */
+  /**
+   * The pending responses of long-polling requests, by request number.
+   */
   private final Map<Long, CompletableFuture<ServerResponse>> unanswered = new ConcurrentHashMap<>();
 
-  /** Whether no request may wait any more. */
+  /**
+   * Whether the server is shutting down, so that no request may wait any longer.
+   */
   private volatile boolean closing;
 
   private final SlowClients sending;
   private final SlowClients reading;
 
-  /** Connections whose request is being answered. */
+  /**
+   * Connections whose request is being handled.
+   */
   private final Set<EndPoint> active = ConcurrentHashMap.newKeySet();
 
-  /** By path, then by method. */
+  /**
+   * The routes by path, and then by method.
+   */
   private final ConcurrentSkipListMap<String, Map<String, Route>> routes =
       new ConcurrentSkipListMap<>();
 
@@ -186,7 +209,9 @@ public final class HttpServer implements AutoCloseable {
     this(options, Runtime.getRuntime().maxMemory(), log);
   }
 
-  /** Creates one that may use some of this memory, in bytes, for slow clients. */
+  /**
+   * Creates a server whose buffers for slow clients are limited to a fraction of {@code memory}, which is in bytes.
+   */
   HttpServer(Options options, long memory, System.Logger log) {
     this.options = options;
     this.log = log;
@@ -198,17 +223,16 @@ public final class HttpServer implements AutoCloseable {
     threads.setName("http");
     threads.setDaemon(true);
     threads.setReservedThreads(0);
-    // Not a pool: after an invalid request, a thread of Jetty 12.1 can still use a buffer that
-    // another one has released, and would change the next request in it.
+    // Disable buffer pooling: after an invalid request, a thread of Jetty 12.1 can still use a buffer that another thread has released, and would corrupt the next request in it.
     server = new Server(threads, null, ByteBufferPool.NON_POOLING);
     http.setUseInputDirectByteBuffers(false);
     http.setUseOutputDirectByteBuffers(false);
     http.setSendServerVersion(false);
     http.setRequestHeaderSize(MAX_HEADER_BYTES);
-    // Each connection with a second request would keep 30 KB: a thousand fill the memory.
+    // The header cache would take 30 KB for each reused connection, so a thousand connections would fill the heap.
     http.setHeaderCacheSize(0);
     http.setIdleTimeout(options.timeout().toMillis());
-    // Clients of Consul encode the slashes in names of keys. Only the decoded path is used.
+    // Consul clients percent-encode the slashes in key names. Only the decoded path is used.
     http.setUriCompliance(
         UriCompliance.DEFAULT.with(
             "double and encoded slashes, and percent signs",
@@ -220,7 +244,7 @@ public final class HttpServer implements AutoCloseable {
     if (options.tls().isPresent()) {
       tls = new SslContextFactory.Server();
       tls.setSslContext(options.tls().get());
-      // Clients that speak plain HTTP get an error that they can read.
+      // Clients that use plain HTTP get a readable error.
       ConnectionFactory detector =
           new DetectorConnectionFactory(new SslConnectionFactory(tls, plain.getProtocol()));
       protocols = new ConnectionFactory[] {detector, plain};
@@ -238,17 +262,14 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Adds a Unix socket, which {@link #openSocket} opens. Every user of the machine can connect, and
-   * the server knows who it is.
-   *
-   * @param allowed who may change this node without a token, beside root and the user of this
-   *     process: names or numbers of users, and of groups with {@code %} before them
+   * Adds a Unix socket, which {@link #openSocket} opens. Every local user can connect, and the server identifies the user.
+   * @param allowed the users who may change this node without a token, in addition to root and the user of this process: user names or UIDs, and group names or GIDs prefixed with {@code %}
    */
   public HttpServer socket(Path path, List<String> allowed) {
     threads.setMaxThreads(MAX_THREADS + SOCKET_THREADS);
     threads.setMinThreads(MIN_THREADS + SOCKET_THREADS);
     HttpConfiguration local = new HttpConfiguration(http);
-    // Clients have no host to name: some send the path of the socket.
+    // Socket clients have no host name, and some send the path of the socket instead.
     local.setHttpCompliance(
         http.getHttpCompliance().with("any host", HttpCompliance.Violation.UNSAFE_HOST_HEADER));
     SocketConnector added =
@@ -264,26 +285,30 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Adds a route that needs the token, if there is one.
-   *
-   * @param path for itself, or for all paths below it if it ends with {@code /}; {@code /} only for
-   *     itself
+   * Adds a route that requires the token, if one is set.
+   * @param path an exact path, or a prefix if it ends with {@code /}; {@code /} matches only itself
    */
   public HttpServer route(String method, String path, RequestHandler handler) {
     return route(method, path, options.maxBodyBytes(), handler);
   }
 
-  /** Adds a route for bodies of another maximum size, see {@link Options#maxBodyBytes}. */
+  /**
+   * Adds a route with its own maximum body size instead of {@link Options#maxBodyBytes}.
+   */
   public HttpServer route(String method, String path, int maxBodyBytes, RequestHandler handler) {
     return add(method, path, new Route(handler, false, maxBodyBytes));
   }
 
-  /** Adds a route that needs no token; for the state of the process only. */
+  /**
+   * Adds a route that requires no token. Use it only for the status of the process.
+   */
   public HttpServer openRoute(String method, String path, RequestHandler handler) {
     return add(method, path, new Route(handler, true, options.maxBodyBytes()));
   }
 
-  /** Returns all routes, as {@code PUT /v1/agent/service/register}. */
+  /**
+   * Returns all routes in the form {@code PUT /v1/agent/service/register}.
+   */
   public Set<String> routes() {
     Set<String> all = new TreeSet<>();
     routes.forEach((path, methods) -> methods.keySet().forEach(one -> all.add(one + " " + path)));
@@ -303,17 +328,15 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Demands a token if other machines can reach the port. The address that was checked is the one
-   * that is opened: the settings may have a name, which can change its address at any time.
+   * Makes {@link #start} fail if other machines can reach the port and there is no token. The check is made on the address that is actually bound, because a host name in the settings can resolve differently at any time.
    */
   public void requireTokenForOthers() {
     onlyLocal = token == null;
   }
 
   /**
-   * Opens the port. Can be called again if it fails.
-   *
-   * @throws IOException if it cannot listen at this address
+   * Opens the port. May be called again after a failure.
+   * @throws IOException if the server cannot listen on the address
    */
   public void start() throws IOException {
     InetSocketAddress given = Objects.requireNonNull(options.address());
@@ -332,9 +355,8 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Opens the Unix socket. Can be called again if it fails.
-   *
-   * @throws IOException if it cannot listen at this path
+   * Opens the Unix socket. May be called again after a failure.
+   * @throws IOException if the server cannot listen on the path
    */
   public void openSocket() throws IOException {
     open(Objects.requireNonNull(socket));
@@ -344,7 +366,7 @@ public final class HttpServer implements AutoCloseable {
     try {
       server.start();
       connector.start();
-      server.addConnector(connector); // So that it stops with the server.
+      server.addConnector(connector); // Add the connector so that it stops with the server.
     } catch (Exception e) {
       LifeCycle.stop(connector);
       if (server.getConnectors().length == 0) {
@@ -359,7 +381,9 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  /** Uses another certificate for new connections. Only for a server that has one. */
+  /**
+   * Replaces the certificate for new connections. Only valid for a server that uses TLS.
+   */
   public void renewCertificate(SSLContext context) {
     try {
       Objects.requireNonNull(tls).reload(factory -> factory.setSslContext(context));
@@ -385,25 +409,33 @@ public final class HttpServer implements AutoCloseable {
     return options.token().isPresent();
   }
 
-  /** Returns how many requests wait for a change. */
+  /**
+   * Returns the number of long-polling requests.
+   */
   public int waiting() {
     return waiting.size();
   }
 
-  /** Returns the memory of half-sent requests and unread responses, in bytes. */
+  /**
+   * Returns the memory used by partially received requests and unread responses, in bytes.
+   */
   long slowBytes() {
     return sending.bytes() + reading.bytes();
   }
 
-  /** Returns the number of requests so far, with the rejected ones. */
+  /**
+   * Returns the number of requests so far, including rejected ones.
+   */
   public long requests() {
     return requests.get();
   }
 
-  /** Closes port and socket with all connections; idempotent. */
+  /**
+   * Closes the port, the socket and all connections. Idempotent.
+   */
   @Override
   public synchronized void close() {
-    // Else who waits for a change would be told of an internal error.
+    // End long-polling requests first, because they would otherwise get an internal error.
     closing = true;
     List.copyOf(unanswered.values()).forEach(HttpServer::endForStop);
     try {
@@ -423,11 +455,11 @@ public final class HttpServer implements AutoCloseable {
     public boolean handle(Request request, Response response, Callback callback) {
       long number = requests.incrementAndGet();
       CompletableFuture<ServerResponse> answer = answerOrError(request);
-      // A request that waits is idle on purpose; afterwards its client may be too slow.
+      // A long-polling request is idle on purpose. The timeout applies only once the response is ready.
       request.addIdleTimeoutListener(timeout -> answer.isDone());
       if (!answer.isDone()) {
         unanswered.put(number, answer);
-        if (closing) { // It came after the others were ended.
+        if (closing) { // This request arrived after close() ended the others.
           endForStop(answer);
         }
         CompletableFuture<ServerResponse> unusedEnd =
@@ -441,12 +473,15 @@ public final class HttpServer implements AutoCloseable {
     private CompletableFuture<ServerResponse> answerOrError(Request request) {
       try {
         return answer(request);
-      } catch (RuntimeException | OutOfMemoryError e) { // Also if a handler gets no thread.
+      // OutOfMemoryError is also thrown if a handler cannot start a thread.
+      } catch (RuntimeException | OutOfMemoryError e) {
         return CompletableFuture.failedFuture(e);
       }
     }
 
-    /** Jetty would drop what follows a semicolon, but in Consul's API that is part of the name. */
+    /**
+     * Returns the decoded path including semicolons. Jetty would drop what follows a semicolon, but in Consul's API it is part of the name.
+     */
     private static String decodedPath(Request request) {
       String sent = request.getHttpURI().getPath();
       return sent.contains(";")
@@ -457,7 +492,7 @@ public final class HttpServer implements AutoCloseable {
     private CompletableFuture<ServerResponse> answer(Request request) {
       String path = decodedPath(request);
       Map<String, List<String>> query = query(request);
-      // A proxy that lets only /ui/ pass may not see that /ui/../v1/ is another path.
+      // A proxy that only allows /ui/ may not notice that /ui/../v1/ is a different path.
       if (PARENT.matcher(request.getHttpURI().getPath()).find()) {
         throw new HttpException(400, "the path has the segment '..'; send it without");
       }
@@ -499,8 +534,7 @@ public final class HttpServer implements AutoCloseable {
     }
 
     /**
-     * Answers a path with a slash too many or too few, as Consul does. Not for a change: many
-     * clients would repeat it as a GET, and take the answer for a success.
+     * Redirects a path with a missing or extra slash, as Consul does. Requests other than GET and HEAD are rejected instead, because many clients would follow the redirect with a GET and mistake the response for a success.
      */
     private static ServerResponse redirect(Request request, String path) {
       String advice = "the path has a slash too many or too few; use " + path;
@@ -522,7 +556,9 @@ public final class HttpServer implements AutoCloseable {
           : sender;
     }
 
-    /** Returns the address of a client, the loopback address if it has none. */
+    /**
+     * Returns the address of a client, or the loopback address for the Unix socket.
+     */
     private static InetAddress client(Request request) {
       return request.getConnectionMetaData().getRemoteSocketAddress()
               instanceof InetSocketAddress address
@@ -530,7 +566,9 @@ public final class HttpServer implements AutoCloseable {
           : InetAddress.getLoopbackAddress();
     }
 
-    /** Returns the connection, with TLS the one that carries it. */
+    /**
+     * Returns the endpoint of the connection; with TLS, the underlying network endpoint.
+     */
     private static AbstractEndPoint connection(Request request) {
       EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
       return (AbstractEndPoint)
@@ -612,12 +650,8 @@ public final class HttpServer implements AutoCloseable {
     }
 
     /**
-     * Rejects what a foreign web page has sent through the browser of a user on this machine. A
-     * page can also reach this port under a name of its own, so without a token only names count
-     * that no foreign page can have. It cannot reach a Unix socket.
-     *
-     * @param isScript whether it asks for a script that needs no token. Browsers request modules
-     *     with the page's origin, and behind a proxy that is not the host that arrives here
+     * Rejects cross-site requests that a web page sends through a local user's browser. A page can also reach this port under its own host name (DNS rebinding), so without a token only host names that no external page can have are accepted. A page cannot reach a Unix socket.
+     * @param isScript whether the request is for a script that needs no token. Browsers request modules with the page's origin, which behind a proxy differs from the Host header that arrives here
      */
     private void checkSource(Request request, boolean isScript) {
       boolean isLocal = connection(request) instanceof SocketConnector.Connection;
@@ -626,7 +660,7 @@ public final class HttpServer implements AutoCloseable {
       }
       HttpFields headers = request.getHeaders();
       String origin = headers.get(HttpHeader.ORIGIN);
-      // Pictures and scripts of a page come without its origin. A link to the dashboard may do so.
+      // Browsers request a page's images and scripts without an Origin header. A cross-site link to the dashboard is allowed.
       boolean isEmbedded =
           "cross-site".equals(headers.get("Sec-Fetch-Site"))
               && !"navigate".equals(headers.get("Sec-Fetch-Mode"));
@@ -667,7 +701,8 @@ public final class HttpServer implements AutoCloseable {
           body = sent.compressed();
         }
       }
-      if (sent.status() != 304) { // There they would be about the body that the client has.
+      // In a 304 response, these headers would describe the client's cached body.
+      if (sent.status() != 304) {
         headers.put(HttpHeader.CONTENT_TYPE, sent.contentType());
         headers.put(HttpHeader.CONTENT_LENGTH, body.length);
       }
@@ -678,7 +713,9 @@ public final class HttpServer implements AutoCloseable {
       send(request, response, body, callback);
     }
 
-    /** Sends a body, and ends the connection of a client that reads too slowly. */
+    /**
+     * Sends a body, and closes the connection if the client reads too slowly.
+     */
     private void send(Request request, Response response, byte[] body, Callback callback) {
       if (body.length <= SMALL_BYTES) {
         response.write(true, BufferUtil.toBuffer(body), callback);
@@ -731,7 +768,7 @@ public final class HttpServer implements AutoCloseable {
         return token == null || rejected.status() != 403
             ? answer
             : answer.with(
-                // A proxy's cache would give it to the next request too, which has the token.
+                // Otherwise a caching proxy could return the rejection for the next request, which has the token.
                 Map.of(ApiToken.CHALLENGE, token.challenge(), "Cache-Control", "no-store"));
       }
       if (closing) { // The shutdown interrupts handlers and rejects their tasks.
@@ -744,12 +781,7 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Limits the number of connections, and of those among them that no handler answers: they send
-   * nothing, half a request, or read slowly. While all places are taken, new clients wait until
-   * such a connection makes no progress for a second, which is then closed. While there is none,
-   * this time gets shorter, and it grows again only while no client waits: otherwise a client would
-   * wait that long for each connection that is queued before it. So clients that send or read
-   * slowly cannot keep others away.
+   * Limits the total number of connections, and the number of those with no request being handled, which are idle, sending a request or reading slowly. At the limit, a new client waits until such a connection has made no progress for a second, and that connection is closed. The threshold shrinks while no connection qualifies, and grows back only while no client is waiting; otherwise a client would wait a full second for each client queued before it. Slow clients therefore cannot lock out others.
    */
   private final class ConnectionLimiter implements SelectorManager.AcceptListener {
     private static final long MAX_PAUSE_MILLIS = 1000;
@@ -776,7 +808,7 @@ public final class HttpServer implements AutoCloseable {
           pause = Math.max(0, pause - STEP_MILLIS / 5);
         }
       } catch (InterruptedException e) {
-        Thread.currentThread().interrupt(); // The server stops.
+        Thread.currentThread().interrupt(); // The server is stopping.
       }
       open.add(channel);
       lastAccepted = System.nanoTime();
@@ -788,7 +820,9 @@ public final class HttpServer implements AutoCloseable {
       return open.size() >= maxConnections || open.size() - active.size() >= maxIdle;
     }
 
-    /** Closes the connection with the longest pause, if that is at least {@link #pause}. */
+    /**
+     * Closes the connection that has been idle longest, if it has been idle for at least {@link #pause}.
+     */
     @GuardedBy("this")
     private boolean closeIdle() {
       AbstractEndPoint idle = null;
@@ -823,7 +857,9 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  /** Writes the errors that Jetty itself finds, such as invalid requests, as one line of text. */
+  /**
+   * Writes the errors that Jetty detects itself, such as invalid requests, as one line of text.
+   */
   private final class PlainErrors extends ErrorHandler {
     @Override
     protected void generateResponse(

@@ -2,12 +2,13 @@ package io.github.serfhandler.util.http;
 
 import java.util.concurrent.CompletionStage;
 
-/** Answers the requests to a route of an {@link HttpServer}, by several threads at a time. */
+/**
+ * Handles the requests to a route of an {@link HttpServer}. Called by several threads concurrently.
+ */
 @FunctionalInterface
 public interface RequestHandler {
   /**
-   * Returns the response, or a later one for a request that waits. Must not wait itself.
-   *
+   * Returns the response, which completes later for a long-polling request. Must not block.
    * @throws HttpException to reject the request
    */
   CompletionStage<ServerResponse> handle(ServerRequest request);

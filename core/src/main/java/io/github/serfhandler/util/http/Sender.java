@@ -1,31 +1,35 @@
 package io.github.serfhandler.util.http;
 
 /**
- * Who sends a request. Immutable.
- *
- * @param trusted whether it may do everything: it has sent the token of the API, or comes over the
- *     Unix socket from root or from the user of this process, who could read the token anyway
- * @param allowed whether it may change this node as with the token: it is trusted, or comes over
- *     the Unix socket from a user who needs no token for that
- * @param user the name of the user, or the number of one without a name; empty if that is not
- *     known, as over TCP
- * @param byToken whether it is trusted only because it has sent the token
+ * The identity and privileges of the client that sends a request. Immutable.
+ * @param trusted whether the client may do everything: it has sent the API token, or connects over the Unix socket as root or as the user of this process, who could read the token anyway
+ * @param allowed whether the client may change this node: it is trusted, or connects over the Unix socket as a user who needs no token for that
+ * @param user the user name, or the UID of a user without a name; empty if unknown, as over TCP
+ * @param byToken whether the client is trusted only because it has sent the token
  */
 public record Sender(boolean trusted, boolean allowed, String user, boolean byToken) {
-  /** Somebody without a token. */
+  /**
+   * An unidentified client without a token.
+   */
   public static final Sender UNKNOWN = new Sender(false, false, "");
 
-  /** Creates one that has sent no token. */
+  /**
+   * Creates a sender that has not sent the token.
+   */
   public Sender(boolean trusted, boolean allowed, String user) {
     this(trusted, allowed, user, /* byToken= */ false);
   }
 
-  /** Returns the same one, who has sent the token. */
+  /**
+   * Returns a copy with the privileges that the token grants.
+   */
   Sender withToken() {
     return new Sender(true, true, user, /* byToken= */ true);
   }
 
-  /** Requires the token for a request that changes other nodes, too. */
+  /**
+   * Rejects the request unless the client is trusted. Used for requests that also change other nodes.
+   */
   public void requireToken() {
     if (!trusted) {
       throw new HttpException(

@@ -8,15 +8,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to an {@link HttpServer}. Thread-safe, except its body.
- *
- * @param path decoded, begins with {@code /}
- * @param query the decoded values of each parameter, at least one each; {@code ""} for none
- * @param body empty if there is none; the handler may change it
+ * A request to an {@link HttpServer}. Thread-safe, except for its body.
+ * @param path the decoded path, which begins with {@code /}
+ * @param query the decoded values of each parameter, at least one each; {@code ""} for a parameter without a value
+ * @param body empty if there is none; the handler may modify it
  * @param client the address of the client; the loopback address for the Unix socket
- * @param sender who sends it
- * @param waiting where it takes a place if it waits for a change
- * @param headers returns the value of a header, or null; the case of the name does not matter
+ * @param sender the identity and privileges of the client
+ * @param waiting the registry in which a long-polling request waits
+ * @param headers returns the value of a header by its case-insensitive name, or null
  */
 @SuppressWarnings("ArrayRecordComponent") // Requests are never compared.
 public record ServerRequest(

@@ -11,7 +11,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
-/** A response of an {@link HttpServer}. Immutable, if nobody changes its body. */
+/**
+ * A response of an {@link HttpServer}. Immutable, provided that its body is not modified.
+ */
 public final class ServerResponse {
   private final int status;
   private final String contentType;
@@ -43,12 +45,16 @@ public final class ServerResponse {
     return new ServerResponse(status, "text/plain; charset=utf-8", Map.of(), body);
   }
 
-  /** Returns the same with other headers. */
+  /**
+   * Returns a copy with its headers replaced.
+   */
   ServerResponse with(Map<String, String> others) {
     return new ServerResponse(status, contentType, others, body);
   }
 
-  /** Returns this as the result of a {@link RequestHandler} that does not wait. */
+  /**
+   * Returns this response as an already completed result of a {@link RequestHandler}.
+   */
   public CompletionStage<ServerResponse> now() {
     return CompletableFuture.completedFuture(this);
   }
@@ -70,7 +76,9 @@ public final class ServerResponse {
     return body;
   }
 
-  /** Returns the body in the format gzip, which takes time only once. It must not be changed. */
+  /**
+   * Returns the gzip-compressed body, which is cached and must not be modified.
+   */
   byte[] compressed() {
     byte[] known = compressed;
     if (known == null) {

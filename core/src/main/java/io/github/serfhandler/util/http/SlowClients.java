@@ -9,14 +9,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The memory of requests that are still being sent, or of responses that are still being read.
- * Thread-safe.
- *
- * <p>If it is more than the limit, the client that began first is dropped: it had the most time. A
- * client that is alone is never dropped. A response that many clients read counts once.
+ * Limits the memory held by requests that are still being received, or by responses that are still being read. Thread-safe.
+ * <p>When the limit is exceeded, the oldest client is dropped, because it has had the most time. The only remaining client is never dropped. A response that several clients read is counted once.
  */
 final class SlowClients {
-  /** What a client keeps in memory. */
+  /**
+   * The memory that one client holds, and the action that drops the client.
+   */
   private record Kept(Object memory, int bytes, Runnable drop) {}
 
   private final long maxBytes;
@@ -24,7 +23,9 @@ final class SlowClients {
   @GuardedBy("this")
   private final Map<Object, Kept> clients = new LinkedHashMap<>();
 
-  /** How many clients use the same memory. */
+  /**
+   * The number of clients that share each buffer.
+   */
   @GuardedBy("this")
   private final IdentityHashMap<Object, Integer> users = new IdentityHashMap<>();
 
@@ -36,11 +37,10 @@ final class SlowClients {
   }
 
   /**
-   * Adds a client, and drops others if there is no room.
-   *
-   * @param client identifies it
-   * @param memory what it keeps
-   * @param drop ends its request; runs at most once, on the thread of another client
+   * Adds a client, and drops older ones if the limit is exceeded.
+   * @param client identifies the client
+   * @param memory the buffer that the client holds
+   * @param drop aborts the client's request; runs at most once, on the thread of another client
    */
   void add(Object client, Object memory, int size, Runnable drop) {
     List<Kept> dropped = new ArrayList<>();
@@ -74,7 +74,9 @@ final class SlowClients {
     }
   }
 
-  /** Returns how much memory all clients keep. */
+  /**
+   * Returns the memory that all clients hold, in bytes.
+   */
   synchronized long bytes() {
     return bytes;
   }

@@ -25,11 +25,8 @@ import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accepts connections at a Unix socket, where every user of the machine can connect.
- *
- * <p>The socket of a process that has crashed is replaced. That of a running one is not, and
- * nothing else that is at this path. After the end the file is removed, unless another process has
- * replaced it.
+ * A Jetty connector for a Unix socket to which every local user can connect.
+ * <p>A stale socket left by a crashed process is replaced. The socket of a running process, or any other kind of file at the path, is not. On close, the socket file is removed unless another process has replaced it.
  */
 final class SocketConnector extends ServerConnector {
   private static final int TYPE = 0170000;
@@ -82,7 +79,9 @@ final class SocketConnector extends ServerConnector {
     }
   }
 
-  /** Removes the socket of a process that has ended without doing so itself. */
+  /**
+   * Removes a stale socket that a previous process has left behind.
+   */
   private void removeUnused() throws IOException {
     try {
       int mode = (int) Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS);
@@ -100,7 +99,7 @@ final class SocketConnector extends ServerConnector {
 
   private boolean isInUse() throws IOException {
     try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-      channel.configureBlocking(false); // The other process may be stopped.
+      channel.configureBlocking(false); // Do not block, because the other process may be suspended.
       boolean unused = channel.connect(UnixDomainSocketAddress.of(path));
       return true;
     } catch (ConnectException e) {
@@ -108,7 +107,9 @@ final class SocketConnector extends ServerConnector {
     }
   }
 
-  /** Identifies the file, also after it was replaced by another one of the same name. */
+  /**
+   * Returns the identity of the socket file, which distinguishes it from a replacement with the same name.
+   */
   private Object file() throws IOException {
     return Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
         .fileKey();
@@ -140,7 +141,7 @@ final class SocketConnector extends ServerConnector {
           Files.delete(path);
         }
       } catch (IOException e) {
-        // Somebody else has removed it.
+        // Another process has already removed the file.
       }
       IO.close(channel);
     }
@@ -154,7 +155,9 @@ final class SocketConnector extends ServerConnector {
     return connection;
   }
 
-  /** A connection that knows its user. */
+  /**
+   * A connection that can identify its peer's user.
+   */
   final class Connection extends SocketChannelEndPoint {
     private volatile @Nullable Sender sender;
 
@@ -163,7 +166,9 @@ final class SocketConnector extends ServerConnector {
       super(channel, selector, key, scheduler);
     }
 
-    /** Returns who has connected, as it was at the first request. */
+    /**
+     * Returns the identity of the peer, which is determined at the first request and then cached.
+     */
     Sender sender() {
       Sender known = sender;
       if (known == null) {

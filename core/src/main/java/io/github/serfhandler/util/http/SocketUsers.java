@@ -18,18 +18,16 @@ import jdk.net.ExtendedSocketOptions;
 import jdk.net.UnixDomainPrincipal;
 
 /**
- * The users who may change this node over a Unix socket without a token. Thread-safe.
- *
- * <p>Root and the user of this process can do everything. Others are names or numbers of users, and
- * of groups with a {@code %} before them, as in sudoers. They are looked up for each connection,
- * because a package may create its user later. The kernel says who has connected, and translates
- * users of containers with a user namespace of their own: root there is an ordinary user here.
+ * Determines which users may change this node over a Unix socket without a token. Thread-safe.
+ * <p>Root and the user of this process may do everything. Other allowed users are given by name or UID, and groups by name or GID with a {@code %} prefix, as in sudoers. They are looked up for each connection, because a package may create its user later. The kernel reports the peer's credentials and translates them from a container's user namespace, so root in such a container is an ordinary user here.
  */
 final class SocketUsers {
   private static final String GROUP = "%";
   private static final String ROOT = "0";
 
-  /** The number that the kernel shows for users whom the user namespace of this process lacks. */
+  /**
+   * The overflow UID, which the kernel reports for users that are not mapped in the user namespace of this process.
+   */
   private static final String UNMAPPED = "65534";
 
   private static final String ALL_MAPPED = "0 0 4294967295";
@@ -41,19 +39,25 @@ final class SocketUsers {
   private final Path groups;
   private final Path mapping;
 
-  /** Creates it from names such as {@code www-data} and {@code %deploy}. */
+  /**
+   * Creates an instance from names such as {@code www-data} and {@code %deploy}.
+   */
   SocketUsers(List<String> allowed) {
     this(allowed, Path.of("/etc/group"), Path.of("/proc/self/uid_map"));
   }
 
-  /** Creates it for a test, with files as {@code /etc/group} and {@code /proc/self/uid_map}. */
+  /**
+   * Creates an instance for tests, with substitutes for {@code /etc/group} and {@code /proc/self/uid_map}.
+   */
   SocketUsers(List<String> allowed, Path groups, Path mapping) {
     this.allowed = List.copyOf(allowed);
     this.groups = groups;
     this.mapping = mapping;
   }
 
-  /** Returns who is at the other end of a connection. */
+  /**
+   * Returns the identity and privileges of a connection's peer.
+   */
   Sender sender(SocketChannel connection) {
     try {
       UnixDomainPrincipal peer = connection.getOption(ExtendedSocketOptions.SO_PEERCRED);
@@ -65,7 +69,7 @@ final class SocketUsers {
 
   Sender sender(UserPrincipal user, GroupPrincipal group) {
     if (isUser(UNMAPPED, user) && !isEverybodyMapped()) {
-      return Sender.UNKNOWN; // This number stands for many users.
+      return Sender.UNKNOWN; // The overflow UID stands for many different users.
     }
     boolean trusted = isUser(ROOT, user) || isOwn(user);
     return new Sender(
@@ -100,11 +104,13 @@ final class SocketUsers {
     try {
       return lookup.lookupPrincipalByName(name).equals(user);
     } catch (IOException e) {
-      return false; // There is none yet.
+      return false; // The user does not exist yet.
     }
   }
 
-  /** The kernel only says the first group of a user; the others are in a file. */
+  /**
+   * Returns whether a user belongs to a group. The kernel reports only the primary group, so supplementary groups are read from the group file.
+   */
   private boolean isGroup(String name, UserPrincipal user, GroupPrincipal first) {
     try {
       if (lookup.lookupPrincipalByGroupName(name).equals(first)) {

@@ -33,7 +33,9 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 
-/** Makes TLS contexts from PEM files. Messages have nothing of the contents. Stateless. */
+/**
+ * Creates TLS contexts from PEM files. Error messages never include the contents of the files. Stateless.
+ */
 public final class TlsFiles {
   private static final Pattern PRIVATE_KEY =
       Pattern.compile("-----BEGIN (RSA |EC )?PRIVATE KEY-----([^-]+)");
@@ -44,9 +46,8 @@ public final class TlsFiles {
 
   /**
    * Returns the context of a server.
-   *
-   * @param certificate its certificate, and those between it and the CA
-   * @param key its private key, not encrypted
+   * @param certificate the server certificate and any intermediate certificates
+   * @param key the unencrypted private key
    * @throws IOException if a file cannot be used; the message is one line
    */
   public static SSLContext forServer(Path certificate, Path key) throws IOException {
@@ -75,7 +76,9 @@ public final class TlsFiles {
     }
   }
 
-  /** Returns until when a certificate is valid; empty if it cannot be read. */
+  /**
+   * Returns the expiry time of a certificate; empty if it cannot be read.
+   */
   public static Optional<Instant> end(Path certificate) {
     try {
       return certificates(certificate)[0] instanceof X509Certificate first
@@ -142,7 +145,9 @@ public final class TlsFiles {
         : problem + "; it needs certificates in PEM";
   }
 
-  /** Reads a private key; empty if it is of another kind than the public key. */
+  /**
+   * Reads a private key; empty if its algorithm differs from that of the public key.
+   */
   private static Optional<PrivateKey> privateKey(Path path, PublicKey publicKey)
       throws GeneralSecurityException, IOException {
     String pem = new String(read(path), StandardCharsets.ISO_8859_1);
@@ -216,7 +221,7 @@ public final class TlsFiles {
   private static byte[] read(Path path) throws IOException {
     try {
       byte[] bytes = WrittenText.withoutUtf16(Files.readAllBytes(path));
-      // Java finds no certificate behind a byte order mark.
+      // Skip any leading bytes, because Java does not find a certificate after a byte order mark.
       int start = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("-----BEGIN");
       return start > 0 ? Arrays.copyOfRange(bytes, start, bytes.length) : bytes;
     } catch (NoSuchFileException e) {

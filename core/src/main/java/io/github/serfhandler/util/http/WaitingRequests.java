@@ -12,12 +12,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests that wait for a change, of all routes of a server. Thread-safe.
- *
- * <p>They get a limited number of places, so that connections are left for other requests. If all
- * places are taken, one more ends the wait of the sender who has the most: the oldest of it gets
- * its answer early, and its client asks again. So nobody keeps others from waiting. A sender is a
- * user at the Unix socket, all who send the token, or all others.
+ * Tracks the long-polling requests of all routes of a server. Thread-safe.
+ * <p>The number of slots is limited, so that connections remain available for other requests. When all slots are taken, a new request evicts the oldest request of the sender that has the most. The evicted request gets its response early, and its client polls again, so no sender can lock out the others. Each user on the Unix socket is one sender, all token holders together are another, and all remaining clients are a third.
  */
 @SuppressWarnings("CollectionUndefinedEquality") // A future equals only itself.
 public final class WaitingRequests {
@@ -26,16 +22,16 @@ public final class WaitingRequests {
   @GuardedBy("this")
   private final Map<String, Set<CompletableFuture<Boolean>>> bySender = new HashMap<>();
 
-  /** Creates it with a number of places, at least one. */
+  /**
+   * Creates a tracker with the given number of slots, at least one.
+   */
   public WaitingRequests(int places) {
     this.places = Math.max(1, places);
   }
 
   /**
-   * Starts to wait.
-   *
-   * @return completed with false when the time is over or the place is taken by another one; the
-   *     caller completes it with true when there is a change
+   * Registers a long-polling request.
+   * @return a future that completes with false on timeout or eviction; the caller completes it with true when there is a change
    */
   public CompletableFuture<Boolean> start(Sender sender, Duration max) {
     String name = sender.user().isEmpty() ? (sender.trusted() ? "token" : "") : "@" + sender.user();
@@ -48,7 +44,9 @@ public final class WaitingRequests {
     return wait.completeOnTimeout(false, max.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Returns the wait that has to end for this one; null for none. */
+  /**
+   * Adds a request, and returns the one that it evicts, or null.
+   */
   private synchronized @Nullable CompletableFuture<Boolean> add(
       String sender, CompletableFuture<Boolean> wait) {
     CompletableFuture<Boolean> replaced = null;
@@ -69,7 +67,9 @@ public final class WaitingRequests {
     }
   }
 
-  /** Returns how many wait. */
+  /**
+   * Returns the number of waiting requests.
+   */
   public synchronized int size() {
     return bySender.values().stream().mapToInt(Set::size).sum();
   }

@@ -1,6 +1,5 @@
 /**
- * The HTTP server of the process, on Jetty, and TLS from files. {@code api} and the peer port
- * register their routes here; the server is loaded only when a port is set.
+ * The HTTP server of the process, based on Jetty, and TLS contexts from PEM files. The package {@code api} and the peer port register their routes here. The server is loaded only if a port is configured.
  */
 @NullMarked
 package io.github.serfhandler.util.http;

@@ -142,7 +142,7 @@ public class ReachabilityTrackerTest {
 
   @Test
   void believesALoadBalancerThatChecksItself() {
-    closed.add("web2"); // Only for this process.
+    closed.add("web2"); // The connection fails only for this process, not for HAProxy.
     follow(HAPROXY, web(1), web(2));
     List<String> unused = run(20);
     assertThat(use().isInDoubt()).isTrue();
@@ -151,7 +151,7 @@ public class ReachabilityTrackerTest {
     assertThat(use()).isEqualTo(reached("HAProxy", 2));
     assertThat(doubts("web2", 60)).isEmpty();
 
-    closed.add("web1"); // Long after the last connection.
+    closed.add("web1"); // This happens long after the last connection.
     reach.told(
         List.of(new Unreached("shop/web", new TreeMap<>(Map.of("web1", "no answer")), false)), now);
     assertThat(use().unreached()).isEqualTo(Map.of("web1", Reason.other("no answer")));

@@ -47,13 +47,17 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** One node with a service that reports its own state. */
+/**
+ * Tests rolling updates on a single node whose service reports its own health.
+ */
 class NodeRolloutsTest {
   private static final Key KEY = new Key("shop", "db");
   private static final Window ALL = new Window(Window.FIRST, Window.LAST, Window.LAST);
   private static final Window NOBODY = new Window(Window.FIRST, Window.LAST, Window.FIRST);
 
-  /** The turn of nodes before this one. */
+  /**
+   * A window for a batch that comes before this node's.
+   */
   private static final Window OTHERS = new Window(Window.FIRST, "00", "00");
 
   @TempDir Path folder;
@@ -248,7 +252,8 @@ class NodeRolloutsTest {
     node.step();
     Path lock = folder.resolve(".serf-handler/config.lock");
     Files.delete(lock);
-    Files.createDirectory(lock); // Now nothing can be written.
+    // With a directory in place of the lock file, nothing can be written.
+    Files.createDirectory(lock);
     report(HealthStatus.CRITICAL);
     for (int i = 0; i < 3; i++) {
       node.step();
@@ -317,7 +322,9 @@ class NodeRolloutsTest {
     assertThat(node.problems()).isEmpty();
   }
 
-  /** Together they could restart more instances than a turn may. */
+  /**
+   * Two concurrent rolling updates could restart more instances than one batch may.
+   */
   @Test
   void oneKeyOfAProductWaitsForAnother() throws Exception {
     BatchQuery query = query(1, Window.QUESTION);
@@ -360,7 +367,9 @@ class NodeRolloutsTest {
     return BatchResponse.parse(node.answer(question.payload(Optional.empty()), "web1")).state();
   }
 
-  /** Two people type both in the same second. */
+  /**
+   * Two operators start rolling updates of both keys in the same second.
+   */
   @Test
   void ofTwoKeysThatBeginTogetherOneGoesOn() throws Exception {
     for (String name : List.of("early", "late")) {
@@ -368,12 +377,13 @@ class NodeRolloutsTest {
     }
     assertThat(ask("late")).isEqualTo(State.READY);
     assertThat(ask("early")).isEqualTo(State.BUSY);
-    clock.advance(Rollout.ROUND); // The other one has not begun: another node does not accept it.
+    // The update of the other key has not started, because another node rejects it.
+    clock.advance(Rollout.ROUND);
     assertThat(ask("early")).isEqualTo(State.READY);
     assertThat(ask("late")).isEqualTo(State.BUSY);
     clock.advance(Rollout.ROUND);
     assertThat(ask("late")).isEqualTo(State.BUSY);
-    clock.advance(Rollout.ROUND.multipliedBy(2)); // Nothing became of it.
+    clock.advance(Rollout.ROUND.multipliedBy(2)); // The update of "early" never started.
     assertThat(ask("late")).isEqualTo(State.READY);
   }
 
@@ -387,7 +397,7 @@ class NodeRolloutsTest {
     assertThat(answer.state()).isEqualTo(State.LENT);
     assertThat(answer.worksFor(0)).isTrue();
     assertThat(answer.reason()).isEqualTo("shop/web:8080 is critical, as before");
-    report(HealthStatus.PASSING); // The new version has repaired it.
+    report(HealthStatus.PASSING); // The new version has fixed the service.
     node.step();
     assertThat(send(2, ALL).reason()).isEmpty();
   }
@@ -462,7 +472,9 @@ class NodeRolloutsTest {
     assertThat(send(2, ALL).reason()).isEqualTo("shop/web:8080 is critical, as before");
   }
 
-  /** Else the service that it has broken would restart beside those of the next turn. */
+  /**
+   * Otherwise the service that the version broke would restart at the same time as those of the next batch.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void nothingElseBeginsUntilTheServiceWorksWithTheOldVersion(boolean restarts) throws Exception {
@@ -488,7 +500,9 @@ class NodeRolloutsTest {
     assertThat(send(3, Window.QUESTION).state()).isEqualTo(State.READY);
   }
 
-  /** The correction of a value must reach a node that stays broken. */
+  /**
+   * A corrected value must be able to reach a node that stays unhealthy.
+   */
   @Test
   void aNodeThatStaysBrokenHoldsUpNothing() throws Exception {
     send(2, ALL);
@@ -502,7 +516,9 @@ class NodeRolloutsTest {
     assertThat(send(3, Window.QUESTION).state()).isEqualTo(State.READY);
   }
 
-  /** Its nodes go back by themselves, and restart their programs for that. */
+  /**
+   * The nodes of an abandoned rolling update roll back automatically, which restarts their programs.
+   */
   @Test
   void anotherKeyWaitsAlsoIfNobodyLeadsTheFirst() throws Exception {
     sendProgress(2, ALL, 1);
@@ -563,7 +579,7 @@ class NodeRolloutsTest {
     assertThatThrownBy(() -> send(2, NOBODY)).isInstanceOf(RejectedException.class);
     assertShows(1);
 
-    // It must first hear what was taken back.
+    // The node must first learn which versions were rolled back.
     BatchQuery lend = query(2, ALL);
     byte[] signed =
         lend.payload(Optional.of(signer.signTurn(KEY, lend.version(), lend.signedText())));
@@ -574,7 +590,9 @@ class NodeRolloutsTest {
     assertShows(2);
   }
 
-  /** Any member can send a signed message again, also to a node that has joined since. */
+  /**
+   * Any member can replay a signed message, even to a node that has joined since.
+   */
   @Test
   void takesNothingThatWasTakenBackFromAllNodes() throws Exception {
     replica.apply(RolloutEnd.of(KEY, update(2).version()), "event");
@@ -586,7 +604,7 @@ class NodeRolloutsTest {
     assertShows(3);
 
     replica.apply(RolloutEnd.of(KEY, update(3).version()), "event");
-    for (int i = 0; i < 3; i++) { // These do not make the node keep it.
+    for (int i = 0; i < 3; i++) { // Replayed messages do not make the node keep the version.
       clock.advance(Duration.ofSeconds(40));
       assertThat(send(3, ALL)).isNotNull();
       assertThat(send(3, Window.QUESTION)).isNotNull();

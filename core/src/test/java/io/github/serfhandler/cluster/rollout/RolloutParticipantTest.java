@@ -101,7 +101,9 @@ class RolloutParticipantTest {
     assertThat(answer(NEW, "a", SECOND).reason()).isEqualTo("it is critical");
   }
 
-  /** Else any member could send a message again that leaves a node no time to start its service. */
+  /**
+   * Otherwise any member could replay a message with a timeout that leaves a node no time to start its service.
+   */
   @Test
   void thePublisherCannotChangeTheTimeout() {
     take(0);
@@ -111,7 +113,9 @@ class RolloutParticipantTest {
     assertThat(node.observe(Effects.PENDING, "starting", 59 * SECOND)).isEqualTo(Action.NONE);
   }
 
-  /** Else any member could end a rollout, or keep a version in use whose publisher has ended. */
+  /**
+   * Otherwise any member could end a rolling update, or keep a version staged after its publisher has exited.
+   */
   @Test
   void aMessageOfAnEarlierTurnChangesNothing() {
     take(0);

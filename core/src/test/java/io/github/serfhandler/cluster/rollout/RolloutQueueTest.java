@@ -34,7 +34,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Nodes that follow the same store, and publish its changes in turns. */
+/**
+ * Tests nodes that watch the same configuration source and publish its changes as rolling updates.
+ */
 class RolloutQueueTest {
   @TempDir Path folder;
 
@@ -42,7 +44,9 @@ class RolloutQueueTest {
   private final List<Follower> followers = new ArrayList<>();
   private Optional<SigningKey> signer = Optional.empty();
 
-  /** A node that follows the store, and tries again what it cannot publish yet. */
+  /**
+   * A node that watches the source, and retries changes that it cannot publish yet.
+   */
   private final class Follower implements RolloutQueue.Owner {
     final SimulatedHost host;
     final Replica replica;
@@ -121,7 +125,9 @@ class RolloutQueueTest {
         .noneMatch(SimulatedNode::isTrying);
   }
 
-  /** Lets all nodes answer whether they reach the others; one of them has these doubts. */
+  /**
+   * Makes all nodes respond to reachability queries. Only node0 reports these doubts.
+   */
   private void usersSay(Follower leader, Function<String, List<Doubt>> doubts) {
     leader.host.users =
         query -> {
@@ -221,7 +227,7 @@ class RolloutQueueTest {
   @Test
   void publishesWhatWorksOnAllNodes() throws Exception {
     Follower web1 = new Follower("web1");
-    web1.host.busy.add("node3"); // Whoever is busy is asked again.
+    web1.host.busy.add("node3"); // A busy node is queried again.
     web1.finds("new");
     runFor(3);
     assertThat(web1.results).isEmpty();
@@ -253,14 +259,15 @@ class RolloutQueueTest {
     runFor(second);
     SimulatedNode ended =
         fleet.nodes.stream().filter(node -> !fleet.tried.contains(node)).findAny().orElseThrow();
-    ended.stop(); // Its Serf agent goes on.
+    ended.stop(); // Its Serf agent keeps running.
     runFor(120);
     assertThat(web1.results).containsExactly("published 13");
     assertThat(fleet.tried).hasSize(4).doesNotContain(ended);
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2}) // If all are drained, all stay in use.
+  // If all instances are drained, consumers fail open and keep using all of them.
+  @ValueSource(ints = {1, 2})
   void aQuarterOfTheInstancesInUseRestartsTogether(int drained) throws Exception {
     while (fleet.nodes.size() < 16) {
       SimulatedNode unused = fleet.join();
@@ -333,7 +340,9 @@ class RolloutQueueTest {
     assertShown(OLD);
   }
 
-  /** Nodes that join later must not take it from somebody who sends a message again. */
+  /**
+   * Nodes that join later must not accept the rolled-back version from a replayed message.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void publishesASignedEndOfWhatWasTakenBack(boolean works) throws Exception {
@@ -429,7 +438,9 @@ class RolloutQueueTest {
     assertShown(update(newest).version());
   }
 
-  /** Else the other nodes would keep it until they miss the first leader. */
+  /**
+   * Otherwise the other nodes would keep the failed version until they notice that the first coordinator is gone.
+   */
   @Test
   void whoFollowsALeaderTakesBackWhatHasFailed() throws Exception {
     Follower killed = new Follower("web1");
@@ -451,7 +462,9 @@ class RolloutQueueTest {
     assertThat(next.results).singleElement().asString().startsWith("FAILED it failed on ");
   }
 
-  /** Silence says nothing about the value. */
+  /**
+   * An unresponsive node is no evidence that the value is bad.
+   */
   @ParameterizedTest
   @ValueSource(ints = {0, 4, 12, 15})
   void theOthersGoOnWithoutALeaderThatEndsOnceItHasTheVersion(int seconds) throws Exception {
@@ -463,7 +476,7 @@ class RolloutQueueTest {
     followers.remove(leader);
     Follower web2 = new Follower("web2");
     web2.finds("new");
-    runFor(seconds); // Its node may still answer.
+    runFor(seconds); // Until it is stopped, the coordinator's node may still respond.
     fleet.tried.iterator().next().stop();
     runFor(600);
     assertThat(web2.results).last().asString().startsWith("published");

@@ -15,7 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a rollout promises, whatever happens on the way. */
+/**
+ * Tests the guarantees of a rolling update under simulated faults.
+ */
 @Tag("slow")
 class RolloutSimulationTest {
   private static final Duration SOAK = Duration.ofSeconds(10);
@@ -131,7 +133,7 @@ class RolloutSimulationTest {
     for (int second = 1; second < 150; second += 7) {
       SimulatedRollout fleet = new SimulatedRollout(20, 2, second);
       fleet.gossip = LOSSY;
-      fleet.mayOverlap = true; // All restart together for it.
+      fleet.mayOverlap = true; // All nodes restart at once for the urgent version.
       int publisher = fleet.publish(SOAK);
       fleet.runTo(second * SECOND);
       fleet.publishAtOnce(urgent);
@@ -147,7 +149,7 @@ class RolloutSimulationTest {
     for (int seed = 0; seed < 20; seed++) {
       SimulatedRollout fleet = new SimulatedRollout(12, 2, seed);
       fleet.gossip = LOSSY;
-      fleet.mayOverlap = true; // A node that returns takes its turn beside the current one.
+      fleet.mayOverlap = true; // A returning node is updated concurrently with the current batch.
       int publisher = fleet.publish(SOAK);
       for (int i = 0; i < 3; i++) {
         fleet.at(fleet.random.nextLong(150 * SECOND), () -> assertThat(fleet.join()).isNotNull());
@@ -167,7 +169,7 @@ class RolloutSimulationTest {
   void olderNodesGetItLastIfTheyAreFew(int older, String result) {
     SimulatedRollout fleet = new SimulatedRollout(20, 3, 1);
     fleet.nodes.subList(0, older).forEach(node -> node.isOlder = true);
-    fleet.mayOverlap = true; // The older ones restart together at the end.
+    fleet.mayOverlap = true; // The nodes with an older release restart together at the end.
     int publisher = fleet.publish(SOAK);
     assertEnded(fleet);
     assertThat(fleet.results.get(publisher)).startsWith(result);
@@ -179,7 +181,7 @@ class RolloutSimulationTest {
     for (int seed = 0; seed < 20; seed++) {
       SimulatedRollout fleet = new SimulatedRollout(12, 2, seed);
       fleet.gossip = LOSSY;
-      fleet.mayOverlap = true; // The restarts of the nodes come in addition.
+      fleet.mayOverlap = true; // The node restarts come on top of those of the rolling update.
       int unused = fleet.publish(SOAK);
       for (int i = 0; i < 4; i++) {
         SimulatedNode node = fleet.nodes.get(fleet.random.nextInt(12));
@@ -196,11 +198,11 @@ class RolloutSimulationTest {
   void aNodeWhoseDiskIsReplacedTakesItsTurnAgain() {
     for (int second = 1; second < 60; second += 3) {
       SimulatedRollout fleet = new SimulatedRollout(4, 1, second);
-      fleet.mayOverlap = true; // The new node starts beside the current turn.
+      fleet.mayOverlap = true; // The new node starts concurrently with the current batch.
       int publisher = fleet.publish(SOAK);
       fleet.runTo(second * SECOND);
       SimulatedNode first = fleet.tried.stream().findAny().orElse(fleet.nodes.get(0));
-      first.start(); // Somebody tries to repair it.
+      first.start(); // An operator tries to repair the node by restarting it.
       fleet.runTo((second + 4) * SECOND);
       first.replace();
       assertEnded(fleet);
@@ -239,7 +241,9 @@ class RolloutSimulationTest {
     }
   }
 
-  /** Slower than the pauses between turns, but in time for the publisher. */
+  /**
+   * Returns a cluster whose restarts take longer than the pauses between batches, but stay within the publisher's timeout.
+   */
   private static SimulatedRollout slowFleet(int seed) {
     SimulatedRollout fleet = new SimulatedRollout(11, 1, seed);
     fleet.gossip = LOSSY;
@@ -260,7 +264,9 @@ class RolloutSimulationTest {
     }
   }
 
-  /** Then it restarts beside the nodes of a later turn. */
+  /**
+   * Such a node restarts to roll back while the nodes of a later batch are restarting.
+   */
   @Test
   void slowRestartsWaitForANodeThatFailsAfterItsTurn() {
     for (int seed = 0; seed < 20; seed++) {
@@ -335,7 +341,9 @@ class RolloutSimulationTest {
     }
   }
 
-  /** All but one run with a value that does not work: the correction reaches these first. */
+  /**
+   * All instances but one are unhealthy with the old value, so the corrected value must reach them first.
+   */
   @Test
   void aVersionRepairsBrokenInstancesBeforeTheLastOneRestarts() {
     for (int seed = 0; seed < 20; seed++) {

@@ -21,7 +21,9 @@ class RolloutSizeTest {
   private static final String COMMAND =
       "./test RolloutSizeTest -Dregenerate && scripts/convergence-plot";
 
-  /** All sizes in the file. The larger sizes, which are not tested, take some two minutes. */
+  /**
+   * All cluster sizes in the file. The larger sizes are not tested, because they take about two minutes.
+   */
   private static final int[] SIZES = {3, 10, 20, 50, 100, 300, 1000, 3000};
 
   @BeforeAll

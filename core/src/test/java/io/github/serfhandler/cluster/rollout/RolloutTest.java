@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A rollout of two nodes, of which one does not have what it should. */
+/**
+ * Tests rolling updates of very small clusters in which a node lacks the content, does not respond or leaves.
+ */
 class RolloutTest {
   private static final BatchResponse READY = new BatchResponse(State.READY, true, 0, -1, "");
   private static final BatchResponse FETCHING =
@@ -26,11 +28,10 @@ class RolloutTest {
       new Rollout(new Key("shop", "db"), Duration.ofSeconds(10), Duration.ofMinutes(1));
 
   /**
-   * Lets both nodes answer each message until the rollout fails.
-   *
+   * Makes both nodes respond to each message until the rolling update fails.
    * @param loser the node without the content
-   * @param accepted what it answers before the first turn
-   * @return the seconds until then
+   * @param accepted that node's response before the first batch
+   * @return the seconds until the failure
    */
   private long secondsUntilItFails(String loser, BatchResponse accepted) {
     rollout.members(
@@ -60,12 +61,14 @@ class RolloutTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"web2", "web4"}) // The first in the order, and the last.
+  @ValueSource(strings = {"web2", "web4"}) // These nodes come first and last in the update order.
   void endsIfANodeHasLostTheContentInItsTurn(String loser) {
     assertThat(secondsUntilItFails(loser, READY)).isBetween(80L, 100L);
   }
 
-  /** A node that does not answer takes room in a turn, wherever it is in the order. */
+  /**
+   * An unresponsive node takes up room in a batch, wherever it is in the update order.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void makesAsManyTurnsAsItHasPlanned(boolean hasOnlySerf) {
@@ -88,7 +91,9 @@ class RolloutTest {
     assertThat(counts).isEqualTo(hasOnlySerf ? Set.of(2) : Set.of(2, 3));
   }
 
-  /** Its publisher has ended, and another one wants to change more keys. */
+  /**
+   * The publisher of those keys has exited, and another publisher wants to change more keys.
+   */
   @Test
   void aNodeWithSomeOfTheKeysGivesThemBackFirst() {
     BatchResponse part = new BatchResponse(State.LENT, true, 0, -1, "");
@@ -105,7 +110,7 @@ class RolloutTest {
     assertThat(step.expected()).containsExactly("web3");
     rollout.answered("web3", new BatchResponse(State.RETURNED, true, 0, 0, ""), 3);
     assertThat(rollout.step(4).kind()).isEqualTo(Kind.END);
-    assertThat(rollout.end()).hasValue(End.BUSY); // So it is tried again soon.
+    assertThat(rollout.end()).hasValue(End.BUSY); // BUSY makes the publisher retry soon.
   }
 
   @Test

@@ -22,12 +22,16 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A node that leads rollouts in a simulated fleet. All messages arrive at once. */
+/**
+ * A node that coordinates rolling updates in a simulated cluster. All messages arrive immediately.
+ */
 final class SimulatedHost implements RolloutCoordinator.Host {
   private final String name;
   private final SimulatedRollout fleet;
 
-  /** Nodes whose handler has to finish something first. */
+  /**
+   * The nodes that respond as busy because their handler is still running.
+   */
   final Set<String> busy = new HashSet<>();
 
   int queries;
@@ -35,22 +39,32 @@ final class SimulatedHost implements RolloutCoordinator.Host {
   /** The nodes that are known to have only Serf. */
   final Set<String> serfOnly = new HashSet<>();
 
-  /** Whom any question has waited for. */
+  /**
+   * The nodes that any query has waited for.
+   */
   final Set<String> awaited = new HashSet<>();
 
-  /** Returns what nodes answer to a {@link ReachabilityQuery}, by their names. */
+  /**
+   * Returns the responses to a {@link ReachabilityQuery}, by node name.
+   */
   Function<ReachabilityQuery, Map<String, List<Doubt>>> users =
       query -> known().collect(Collectors.toMap(node -> node.name, node -> List.of()));
 
   final List<Update> published = new ArrayList<>();
 
-  /** Whether the Serf agent of this node does not answer. */
+  /**
+   * Whether the Serf agent of this node is unavailable.
+   */
   boolean isAway;
 
-  /** Whether the Serf agent of this node knows no other: it has just restarted. */
+  /**
+   * Whether the Serf agent of this node knows no other members because it has just restarted.
+   */
   boolean isAlone;
 
-  /** Adds what the records of the nodes say to the catalog. */
+  /**
+   * Adds the contents of the nodes' service records to the catalog.
+   */
   UnaryOperator<Catalog> records = UnaryOperator.identity();
 
   SimulatedHost(String name, SimulatedRollout fleet) {

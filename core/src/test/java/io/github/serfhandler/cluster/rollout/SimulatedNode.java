@@ -15,29 +15,38 @@ final class SimulatedNode {
   final List<String> services;
   private final SimulatedRollout fleet;
 
-  /** On the disk. */
+  /**
+   * The published version, which is stored on disk.
+   */
   Version published;
 
   private RolloutParticipant turn;
   private long heardAt;
 
-  /** Whether it only knows published versions. */
+  /**
+   * Whether the node runs an older release that supports only published versions.
+   */
   boolean isOlder;
 
-  /** Whether somebody has taken its services out of use. */
   boolean isDrained;
 
-  /** Whether its application does not work with the version before. */
+  /**
+   * Whether the application is unhealthy with the previous version.
+   */
   boolean isBrokenByOld;
 
   boolean isUp = true;
 
-  /** Whether its Serf agent has left in order, so that the others do not count it. */
+  /**
+   * Whether the Serf agent has left gracefully, so that other nodes do not count this node.
+   */
   boolean hasLeft;
 
   int part;
 
-  /** What Serf tells the others, some seconds late. */
+  /**
+   * Whether Serf reports this node as alive to the others, which lags by a few seconds.
+   */
   boolean looksAlive = true;
 
   /** The version that the application runs with. */
@@ -45,10 +54,14 @@ final class SimulatedNode {
 
   private long restartsUntil;
 
-  /** Whether its last restart has taken something out of use. */
+  /**
+   * Whether the last restart took an instance out of rotation.
+   */
   boolean wasInUse;
 
-  /** The turn in which it got a version. */
+  /**
+   * The batch in which this node last received a version.
+   */
   int lastTurn;
 
   SimulatedNode(String name, List<String> services, Version published, SimulatedRollout fleet) {
@@ -130,7 +143,9 @@ final class SimulatedNode {
     }
   }
 
-  /** What happens every second. */
+  /**
+   * Runs the node's periodic work. Called once per simulated second.
+   */
   void tick() {
     boolean isBad = fleet.isBadOn(running, this);
     Effects effects = works() ? Effects.WORK : Effects.PENDING;
@@ -153,7 +168,9 @@ final class SimulatedNode {
     restartsUntil = fleet.now + fleet.restartTime();
   }
 
-  /** Replaces it by a node with the same name and an empty disk. */
+  /**
+   * Replaces this node with one that has the same name and an empty disk.
+   */
   void replace() {
     turn = new RolloutParticipant();
     show(published);

@@ -21,8 +21,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * A fleet in virtual time, on one thread, while a version of a key is on its way. The same seed
- * gives the same run.
+ * Simulates a cluster during a rolling update of one key, in virtual time and on one thread. The same seed gives the same run.
  */
 final class SimulatedRollout {
   static final Key KEY = new Key("shop", "db");
@@ -30,7 +29,9 @@ final class SimulatedRollout {
   static final Version OLD = version(12, "old");
   static final Version NEW = version(13, "new");
 
-  /** How late Serf notices that a node is gone. */
+  /**
+   * The time that Serf takes to detect a failed node.
+   */
   private static final long DETECTION = 7 * SECOND;
 
   private record Event(long at, long order, Runnable what) implements Comparable<Event> {
@@ -54,14 +55,20 @@ final class SimulatedRollout {
 
   long longestRestart = 6 * SECOND;
 
-  /** On which nodes the new version does not work. */
+  /**
+   * Selects the nodes on which the new version is unhealthy.
+   */
   Predicate<SimulatedNode> bad = node -> false;
 
-  /** One that runs. */
+  /**
+   * A running publisher.
+   */
   private static final class Publisher {
     final Rollout rollout;
 
-    /** A deletion if it only takes the version back. */
+    /**
+     * The version to publish, or a deletion if this publisher only rolls back.
+     */
     final Version version;
 
     /** When its next step is due. */
@@ -73,7 +80,9 @@ final class SimulatedRollout {
     }
   }
 
-  /** The publishers that run, each with its number. */
+  /**
+   * The running publishers, by number.
+   */
   private final Map<Integer, Publisher> publishers = new HashMap<>();
 
   private int lastPublisher;
@@ -84,22 +93,34 @@ final class SimulatedRollout {
   /** The result of each publisher. */
   final Map<Integer, String> results = new HashMap<>();
 
-  /** The part of a split network where the publishers are. */
+  /**
+   * The side of a network partition that the publishers are on.
+   */
   int publisherPart;
 
-  /** How many turns there were. */
+  /**
+   * The number of batches so far.
+   */
   int turns;
 
-  /** The nodes that have ever had the version before it was published. */
+  /**
+   * The nodes that have ever staged the version.
+   */
   final Set<SimulatedNode> tried = new HashSet<>();
 
-  /** What must never happen. */
+  /**
+   * The violations of the guarantees. Must stay empty.
+   */
   final List<String> violations = new ArrayList<>();
 
-  /** Receives what happens, to understand a failure. */
+  /**
+   * Receives a trace of events, for debugging a failure.
+   */
   Consumer<String> trace = line -> {};
 
-  /** Whether turns may overlap, because the network was split. */
+  /**
+   * Whether batches may overlap, for example because of a network partition.
+   */
   boolean mayOverlap;
 
   static Version version(long number, String content) {
@@ -161,8 +182,7 @@ final class SimulatedRollout {
   }
 
   /**
-   * Checks that at most a quarter of a service restarts together, or one instance, and not the last
-   * one in use.
+   * Checks that at most a quarter of a service's instances, or a single one, restart together, and never the last one in rotation.
    */
   void restarts(SimulatedNode node) {
     if (mayOverlap) {
@@ -171,7 +191,8 @@ final class SimulatedRollout {
     for (String service : node.services) {
       List<SimulatedNode> having =
           nodes.stream().filter(n -> n.services.contains(service)).toList();
-      boolean isUsed = having.stream().anyMatch(n -> !n.isDrained); // Else all stay in use.
+      // If all instances are drained, consumers fail open and use all of them.
+      boolean isUsed = having.stream().anyMatch(n -> !n.isDrained);
       List<SimulatedNode> used = having.stream().filter(n -> !(isUsed && n.isDrained)).toList();
       long down = used.stream().filter(n -> n.isRestarting() && n.wasInUse).count();
       int all = used.size();
@@ -188,12 +209,16 @@ final class SimulatedRollout {
     }
   }
 
-  /** Starts to publish the new version; returns the number of the publisher. */
+  /**
+   * Starts a rolling update to the new version, and returns the number of the publisher.
+   */
   int publish(Duration soak) {
     return publish(soak, NEW);
   }
 
-  /** The same for another version. */
+  /**
+   * Starts a rolling update to this version, and returns the number of the publisher.
+   */
   int publish(Duration soak, Version version) {
     return start(new Rollout(KEY, soak, Duration.ofMinutes(2)), version);
   }
@@ -204,7 +229,9 @@ final class SimulatedRollout {
     nodes.forEach(node -> deliver(node, version));
   }
 
-  /** Ends the rollout of the new version, as a rollback does. */
+  /**
+   * Rolls back the rolling update to the new version, and returns the number of the publisher that does so.
+   */
   int takeBack() {
     return start(Rollout.ofReturn(KEY), Version.ofDeletion(NEW.number()));
   }
@@ -302,13 +329,17 @@ final class SimulatedRollout {
     at(now + delay, () -> node.publish(version));
   }
 
-  /** Lets the Serf agent of a node leave; serf-handler stays alone. */
+  /**
+   * Makes the Serf agent of a node leave the cluster. Its serf-handler keeps running in isolation.
+   */
   void leave(SimulatedNode node) {
     node.hasLeft = true;
     move(List.of(node), 1);
   }
 
-  /** Lets the Serf agent of such a node return. */
+  /**
+   * Makes the Serf agent of a node rejoin after {@link #leave}.
+   */
   void comeBack(SimulatedNode node) {
     node.hasLeft = false;
     move(List.of(node), publisherPart);
@@ -324,7 +355,9 @@ final class SimulatedRollout {
     at(now + SECOND, () -> node.looksAlive = reaches(node));
   }
 
-  /** Splits the network, or heals it: the nodes move to a part. */
+  /**
+   * Moves nodes to one side of a network partition, which creates or heals the partition.
+   */
   void move(List<SimulatedNode> some, int part) {
     some.forEach(node -> node.part = part);
     at(now + DETECTION, () -> nodes.forEach(node -> node.looksAlive = reaches(node)));
@@ -352,7 +385,9 @@ final class SimulatedRollout {
     return condition.getAsBoolean();
   }
 
-  /** Returns whether all nodes have the same version, and none a lent one. */
+  /**
+   * Returns whether all nodes have the same version and none has a staged version.
+   */
   boolean isSettled() {
     Version first = nodes.get(0).shown();
     return publishers.isEmpty()

@@ -48,7 +48,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(600)
 class ClusterMonitorTest {
-  /** Serf on all nodes: what does not answer is connected to. */
+  /**
+   * Stands in for the Serf port of all nodes, because the monitor connects to nodes that do not respond.
+   */
   private static final ServerSocket SERF = serf();
 
   private static final PassResult THREE = three(node("web1"));
@@ -72,7 +74,9 @@ class ClusterMonitorTest {
           nanos::get,
           log);
 
-  /** How many questions web3 misses. */
+  /**
+   * The number of upcoming queries that web3 misses.
+   */
   private final AtomicInteger missed = new AtomicInteger();
 
   /** Runs once, before the agent responds to the next status query. */
@@ -158,7 +162,9 @@ class ClusterMonitorTest {
     agent.close();
   }
 
-  /** Lets some time pass and looks; then so many questions are sent. */
+  /**
+   * Advances the clock, triggers the monitor, and waits until it has sent {@code asked} more queries.
+   */
   private void look(Duration later, int asked) {
     long unused = nanos.addAndGet(later.toNanos());
     clock.advance(later);
@@ -179,14 +185,16 @@ class ClusterMonitorTest {
     look(Duration.ZERO, 1);
     look(Duration.ofSeconds(4), 0);
     look(Duration.ofSeconds(1), 1);
-    missed.set(3); // serf-handler restarts there.
+    missed.set(3); // serf-handler is restarting on web3.
     look(Duration.ofSeconds(5), 4);
-    look(Duration.ofSeconds(5), 1); // So the answers have arrived.
+    // This further round ensures that the earlier responses have arrived.
+    look(Duration.ofSeconds(5), 1);
     assertThat(problems.look("web1")).isEmpty();
     missed.set(8);
     look(Duration.ofSeconds(5), 4);
     awaitProblem("web3: serf-handler does not answer");
-    assertThat(watch.answer("web3")).isNotEmpty(); // Its first question after a restart.
+    // This is the first query that web3 sends after a restart.
+    assertThat(watch.answer("web3")).isNotEmpty();
     assertThat(problems.look("web1")).isEmpty();
     look(Duration.ofSeconds(5), 4);
     awaitProblem("web3: serf-handler does not answer");
@@ -245,7 +253,7 @@ class ClusterMonitorTest {
   void remembersWhereSerfHandlerHasAnswered() {
     missed.set(1);
     look(Duration.ZERO, 1);
-    look(Duration.ofSeconds(6), 1); // The first answers have arrived.
+    look(Duration.ofSeconds(6), 1); // By the second round, the first responses have arrived.
     assertThat(NodeStatus.parse(watch.answer("web2")).version()).isEqualTo("1.0");
     watch.writeStatus();
     KnownNodes known = file().read(KnownNodes.NONE, KnownNodes::parse);
@@ -291,7 +299,7 @@ class ClusterMonitorTest {
     await().untilAsserted(() -> assertThat(watch.rollouts(List.of())).containsExactly(ROLLOUT));
     RolloutProgress own = new RolloutProgress(ROLLOUT.key(), 13, 2, 2, "web2", false);
     assertThat(watch.rollouts(List.of(own))).containsExactly(own);
-    agent.on("query", exchange -> exchange.reply()); // No more answers.
+    agent.on("query", exchange -> exchange.reply()); // From here on, no node responds.
     long unused = nanos.addAndGet(Duration.ofSeconds(31).toNanos());
     assertThat(watch.rollouts(List.of())).isEmpty();
   }

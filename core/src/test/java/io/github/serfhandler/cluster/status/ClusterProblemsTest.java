@@ -187,7 +187,9 @@ class ClusterProblemsTest {
         .endsWith("check the network between this node and web3: others reach it");
   }
 
-  /** As after a new host name: Serf keeps the old one for a day. */
+  /**
+   * This happens after a host is renamed: Serf keeps the old name for a day.
+   */
   @Test
   void aNodeWithANewNameIsNotLost() {
     Member[] members = {
@@ -217,7 +219,9 @@ class ClusterProblemsTest {
         .startsWith("warning web2: node failed");
   }
 
-  /** Returns a catalog whose instances say why they are down, as their records do. */
+  /**
+   * Returns a catalog whose down instances carry this reason, as they do in service records.
+   */
   static Catalog withReason(Catalog members, String reason) {
     return members.with(
         members.nodes().stream()
@@ -272,7 +276,8 @@ class ClusterProblemsTest {
   void reportsWhatIsOutOfServiceUnlessItIsDrained() {
     Member web1 = node(1, ALIVE, "svc=shop/web:80");
     Member web2 = node(2, ALIVE, "svc=shop/web:80", "down=shop/web:80");
-    assertThat(problems(web1, web2)).isEmpty(); // Nobody has asked it, or only Serf runs there.
+    // No reason is known: the node has not been queried, or it runs only Serf.
+    assertThat(problems(web1, web2)).isEmpty();
     assertThat(problems(web2))
         .containsExactly(
             "critical web2: no instance of shop/web is in service: a check fails, or it is drained;"
@@ -290,7 +295,9 @@ class ClusterProblemsTest {
                 + " step: serf-handler why shop/web");
   }
 
-  /** The nodes never leave out the last instances of a service. */
+  /**
+   * Consumers fail open: they never remove the last instances of a service from rotation.
+   */
   @Test
   void drainedInstancesThatStayInUseAreNoOutage() {
     Member web1 = node(1, ALIVE, "svc=shop/web:80", "down=shop/web:80");
@@ -341,8 +348,8 @@ class ClusterProblemsTest {
         .asString()
         .startsWith("warning web1, web2: a tag cannot be used: tag \"svc\"")
         .endsWith(
-            "then run: systemctl kill --kill-who=main -s HUP serf"); // One set at run time would be
-    // lost.
+            // The remedy is a reload, because a tag set at run time would be lost.
+            "then run: systemctl kill --kill-who=main -s HUP serf");
   }
 
   @Test

@@ -55,7 +55,8 @@ class ClusterStatusTest {
         .asString()
         .startsWith("web2, web3: serf-handler does not answer");
     assertThat(status("web3").incomplete()).containsExactly("web3");
-    assertThat(status().problems(snapshot)).isEmpty(); // There is only Serf.
+    // The other nodes run only Serf, so no response is expected.
+    assertThat(status().problems(snapshot)).isEmpty();
     snapshot = snapshot(member("web1", MemberStatus.ALIVE), member("web3", MemberStatus.FAILED));
     assertThat(status("web2", "web3").problems(snapshot)).isEmpty();
   }
@@ -133,13 +134,13 @@ class ClusterStatusTest {
 
   @Test
   void findsKeysThatDifferOnceTheyHadTimeToSpread() {
-    answer("web1", new Keys("new", 8, 1)); // Published a moment ago.
+    answer("web1", new Keys("new", 8, 1)); // web1 has just published a change.
     answer("web2", new Keys("old", 7, 0));
     answer("web3", new Keys("old", 7, 0));
     assertThat(status().incomplete()).isEmpty();
     answer("web1", new Keys("new", 8, 0));
     assertThat(status().incomplete()).containsExactly("web2", "web3");
-    answer("web1", new Keys("new", 5000, 10)); // Somebody publishes all the time.
+    answer("web1", new Keys("new", 5000, 10)); // Changes are being published continuously.
     answer("web2", new Keys("newer", 5001, 11));
     assertThat(status().problems(snapshot))
         .singleElement()
@@ -196,7 +197,9 @@ class ClusterStatusTest {
     assertThat(status().problems(snapshot)).isEmpty();
   }
 
-  /** As after a new machine got the address of one of another cluster. */
+  /**
+   * This happens when a new machine gets the address of a machine from another cluster.
+   */
   @Test
   void findsNodesOfAnotherFleet() {
     FailedMembers none = new FailedMembers(List.of(), false);

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ConfigFreshnessTest {
-  /** Others would take a new node for one that is not in sync. */
+  /**
+   * Otherwise other nodes would report a new node as out of sync.
+   */
   @Test
   void tellsNoKeysInTheSecondsAfterTheStart(@TempDir Path folder) {
     Clock clock = Clock.systemUTC();

@@ -124,7 +124,7 @@ class FrozenStatusMessagesTest {
   @Test
   void readsAndWritesWhichServicesNodesUse() {
     for (Message frozen : FOURTH.all(ConsumerReports.QUERY, "query")) {
-      // The reader raises the age of a proof to one second.
+      // The parser raises a {@code proof} age of zero to one second.
       assertThat(DependencyQuery.parse(frozen.bytes()).payload())
           .asString(UTF_8)
           .isEqualTo(frozen.text().replace("\"proof\":0", "\"proof\":1000"));

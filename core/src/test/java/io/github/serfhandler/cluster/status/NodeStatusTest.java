@@ -38,7 +38,9 @@ class NodeStatusTest {
           .naming("haproxy.cfg")
           .found(5);
 
-  /** Else others would take the silence about it for "I reach it". */
+  /**
+   * Otherwise other nodes would conclude that this node can reach a node that it does not list.
+   */
   @Test
   void doesNotClaimToListAllFailedNodesIfSerfHasForgottenSome() {
     Member self = member("web1", "10.0.0.1", MemberStatus.ALIVE);
@@ -99,7 +101,9 @@ class NodeStatusTest {
     }
   }
 
-  /** The cause stands at the beginning of a reason. */
+  /**
+   * A reason begins with the cause.
+   */
   @Test
   void keepsAsMuchOfAReasonAsHasRoom() {
     Map<String, Keys> keys = new TreeMap<>();
@@ -116,7 +120,9 @@ class NodeStatusTest {
         .matches(".*(of|the|file)\\.\\.\\.");
   }
 
-  /** The message of an error ends with its remedy. */
+  /**
+   * An error message ends with its remedy.
+   */
   @Test
   void cutsAReasonOnlyIfItMustAndKeepsItsEnd() {
     String reason = "cannot render " + "/long".repeat(60) + ": line 3; correct the template";
@@ -132,7 +138,9 @@ class NodeStatusTest {
         .problems();
   }
 
-  /** The machine has restarted Serf, and would take its former name for a node that it has lost. */
+  /**
+   * After Serf restarts under a new name, the machine would otherwise report its former name as a failed node.
+   */
   @Test
   void listsNoRenamedNodeAsFailed() {
     Catalog catalog =
@@ -156,7 +164,9 @@ class NodeStatusTest {
         .containsExactly(FILE, problem.fix("see there: serf-handler status"));
   }
 
-  /** People copy what status shows, and any member can answer. */
+  /**
+   * Users copy the commands that {@code status} shows, and any member can send a response.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -53,7 +53,8 @@ class ReasonQueriesTest {
       request(queries, Duration.ofSeconds(1));
       changes.acquire();
       request(queries, Duration.ofSeconds(119));
-      assertThat(agent.requests("query")).hasSize(4); // Each time, a silent node is asked twice.
+      // Each attempt queries an unresponsive node twice.
+      assertThat(agent.requests("query")).hasSize(4);
 
       agent.on(
           "query",

@@ -15,9 +15,13 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.constraints.DoubleRange;
 import net.jqwik.api.constraints.IntRange;
 
-/** Some time after the last fault all nodes have the newest version of every key. */
+/**
+ * Checks that all nodes have the newest version of every key within a bounded time after the last fault.
+ */
 class AntiEntropyPropertyTest {
-  /** How long faults happen, in seconds. */
+  /**
+   * Length of the period in which faults are injected, in seconds.
+   */
   private static final int TROUBLED = 120;
 
   /** How long recovery may take, in seconds. */
@@ -92,7 +96,9 @@ class AntiEntropyPropertyTest {
     return random.nextLong(TROUBLED * SECOND);
   }
 
-  /** Any node publishes any version of any key: new, old, with other content or deleted. */
+  /**
+   * Publishes a random version of a random key on a random node. The version may be new, old, conflicting or a deletion.
+   */
   private static void publish(Simulation simulation, int keys) {
     SplittableRandom random = simulation.random;
     SimNode node = simulation.nodes.get(random.nextInt(simulation.nodes.size()));

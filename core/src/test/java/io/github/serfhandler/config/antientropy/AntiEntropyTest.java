@@ -17,7 +17,9 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests how one node reacts to messages. */
+/**
+ * Tests how a single node reacts to anti-entropy messages.
+ */
 class AntiEntropyTest implements GossipNetwork {
   private static final String PRODUCT = "product1";
 
@@ -93,7 +95,9 @@ class AntiEntropyTest implements GossipNetwork {
     assertThat(repairs).hasSize(5);
   }
 
-  /** It may have rules that accept it now. */
+  /**
+   * After a restart, the other node may have different rules that accept the version.
+   */
   @Test
   void sendsARejectedRevisionAgainWhenTheOtherNodeHasStarted() {
     holds("a", revision(2, "x"));
@@ -110,7 +114,7 @@ class AntiEntropyTest implements GossipNetwork {
     receive(first);
     pass(1);
     assertThat(repairs).containsExactly("a");
-    // Another node has sent it right before, so that the first digests do not count.
+    // Another node has just sent the version, so the first digests trigger no repair.
     repairs.clear();
     for (int i = 0; i < 10; i++) {
       convergence.updateReceived(PRODUCT, "a", revision(2, "x"), now);
@@ -256,7 +260,7 @@ class AntiEntropyTest implements GossipNetwork {
     receive(list());
     convergence.digestReceived(payloads.get(0), now);
     assertThat(isOutOfSync()).isTrue();
-    // The same digest from another node counts.
+    // An identical digest from another node is not ignored.
     convergence.digestReceived(payloads.get(0), now);
     assertThat(isOutOfSync()).isFalse();
   }

@@ -29,7 +29,7 @@ final class ConvergenceTable {
       many.add(fleet.lose(Math.max(1, nodes * 3 / 10)), runs);
     }
     ResponseDelays delays = ResponseDelays.of(AntiEntropySettings.DEFAULT, nodes, new Random());
-    // Count ten minutes, because nodes in sync still send digests.
+    // Subtract ten minutes of idle traffic, because nodes that are in sync still send digests.
     double otherwise = 10 * settled;
     return String.format(
         "| %d | %.1f s | %.1f | %.1f s (%.1f at most) | %.1f + %.0f | %.1f s (%.1f at most) | %.0f"

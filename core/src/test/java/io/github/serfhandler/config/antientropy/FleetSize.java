@@ -12,15 +12,14 @@ import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
 /**
- * The cost of one change in a fleet of a given size, from several simulation runs. All nodes have
- * the same 8 keys and none serves pulls. Before and after the change each message misses each node
- * with a probability of 20 %, including the change itself. 5 % of the nodes, at least one, are down
- * when the change is published and start a second later. Immutable.
- *
- * @param round the length of a round in seconds: the shortest interval of TrickleTimer at that size
+ * The cost of propagating one change in a cluster of a given size, measured in several simulation runs. Immutable.
+ * <p>All nodes have the same 8 keys and none serves pulls. Before and after the change, each node misses each message with a probability of 20 %, including the change itself. 5 % of the nodes, at least one, are down when the change is published and start a second later.
+ * @param round the length of a round in seconds, which is the shortest interval of TrickleTimer at that cluster size
  */
 record FleetSize(int nodes, double round, List<Run> runs) {
-  /** The columns of {@link #line}. All except one count the messages of the whole fleet. */
+  /**
+   * The CSV header for {@link #line}. Message counts are totals for the cluster, except in the per-node column.
+   */
   static final String COLUMNS =
       "nodes,round_s,seconds_median,seconds_worst,rounds_median,rounds_worst"
           + ",messages_median,messages_worst,messages_per_node_median"
@@ -31,13 +30,12 @@ record FleetSize(int nodes, double round, List<Run> runs) {
   private static final int MINUTES = 10;
 
   /**
-   * One run.
-   *
-   * @param seconds from the publication until all nodes have the change
-   * @param messages digests and repairs of the fleet in that time, without the change itself
-   * @param untilQuiet the additional messages in the ten minutes after the change
-   * @param idle messages per minute while all nodes are in sync and none is lost
-   * @param idleLossy the same with message loss
+   * The result of one simulation run.
+   * @param seconds time from the publication until all nodes have the change
+   * @param messages digests and repairs that the cluster sent in that time, excluding the change itself
+   * @param untilQuiet additional messages in the ten minutes after the change
+   * @param idle messages per minute while all nodes are in sync and no message is lost
+   * @param idleLossy messages per minute while all nodes are in sync and messages are lost
    */
   record Run(double seconds, long messages, double untilQuiet, double idle, double idleLossy) {}
 
@@ -91,7 +89,9 @@ record FleetSize(int nodes, double round, List<Run> runs) {
     return runs.stream().mapToDouble(figure);
   }
 
-  /** Returns the figures as a line of the file, without the line end. */
+  /**
+   * Returns the figures as a CSV line without a line terminator.
+   */
   String line() {
     return String.format(
         Locale.ROOT,

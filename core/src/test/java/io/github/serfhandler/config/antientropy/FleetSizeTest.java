@@ -25,16 +25,24 @@ class FleetSizeTest {
   private static final String COMMAND =
       "./test FleetSizeTest -Dregenerate && scripts/convergence-plot";
 
-  /** All sizes in the file. The larger sizes, which are not tested, take most of a minute. */
+  /**
+   * The cluster sizes in the CSV file. The larger sizes take most of a minute to simulate and are not tested.
+   */
   private static final int[] SIZES = {10, 20, 50, 100, 200, 500, 1000, 2000, 5000};
 
-  /** Rounds until all nodes have a change, in the worst run of any size. */
+  /**
+   * Maximum number of rounds until all nodes have a change, for any run and cluster size.
+   */
   private static final double ROUNDS = 6;
 
-  /** Messages of the whole fleet in that time, in the worst run of any size. */
+  /**
+   * Maximum number of messages that the cluster sends until all nodes have a change, for any run and cluster size.
+   */
   private static final double MESSAGES = 60;
 
-  /** Messages of the whole fleet per minute while all nodes are in sync, with and without loss. */
+  /**
+   * Maximum messages per minute in a cluster that is in sync, without and with message loss.
+   */
   private static final double IDLE = 3;
 
   private static final double IDLE_LOSSY = 8;

@@ -8,12 +8,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Measures network traffic and delay for fleets of different sizes. */
+/**
+ * Measures anti-entropy traffic and repair time in clusters of different sizes.
+ */
 class FleetTest {
-  /** Maximum digests of a fleet in sync per Imax. */
+  /**
+   * Maximum number of digests per Imax in a cluster that is in sync.
+   */
   private static final int SETTLED = 4;
 
-  /** Maximum messages for one lost update: repairs, and digests until the fleet is quiet again. */
+  /**
+   * Maximum number of repairs, and of digests, that one lost update may cause until the cluster is idle again.
+   */
   private static final int REPAIRS = 16;
 
   private static final int DIGESTS = 120;
@@ -30,8 +36,7 @@ class FleetTest {
     assertThat(one.repairs()).isBetween(1L, (long) REPAIRS);
     assertThat(one.digests()).isLessThanOrEqualTo(DIGESTS);
 
-    // A change that 30 % of the nodes miss. The delay is relative to gossip, which takes more
-    // rounds with the logarithm of the fleet size.
+    // 30 % of the nodes miss a change. The limit is relative to the gossip delay, and the number of rounds grows with the logarithm of the cluster size.
     SimulatedFleet.Healed many = fleet.lose(nodes * 3 / 10);
     double delays = many.seconds() * SECOND / delay(nodes);
     assertThat(delays).isLessThan(8 * (1 + Math.log(nodes)));
@@ -39,7 +44,9 @@ class FleetTest {
     assertThat(many.digests()).isLessThanOrEqualTo(DIGESTS);
   }
 
-  /** As when each node follows its own checkout of the same repository. */
+  /**
+   * All nodes find the same change when, for example, each watches its own checkout of the same repository.
+   */
   @ParameterizedTest
   @ValueSource(ints = {2, 10, 500})
   @Tag("slow")

@@ -11,7 +11,9 @@ import io.github.serfhandler.testing.FrozenMessages.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Reads and writes the anti-entropy digests of released nodes. */
+/**
+ * Tests reading and writing of the anti-entropy digests that were captured from released nodes.
+ */
 class FrozenDigestsTest {
   private static List<Digest> digests() {
     return FOURTH.all("config_digest", "event").stream()
@@ -36,7 +38,9 @@ class FrozenDigestsTest {
         .anyMatch(Digest::archives);
   }
 
-  /** Nodes with other hashes would never find that they are in sync. */
+  /**
+   * Nodes that compute different hashes would never detect that they are in sync.
+   */
   @Test
   void computesTheSameHashesOfKeysAndContents() {
     Update update =

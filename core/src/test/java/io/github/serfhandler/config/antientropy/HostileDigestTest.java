@@ -60,7 +60,7 @@ class HostileDigestTest {
       assertThat(rig.sentAt.get(i) - rig.sentAt.get(i - rate)).isGreaterThan(SECOND - 1000);
     }
     assertThat(rig.longest).isLessThanOrEqualTo(AntiEntropySettings.DEFAULT.payload());
-    // After the last false digest the node is quiet again.
+    // After the last forged digest, the node returns to its idle rate.
     int sent = rig.sentAt.size();
     rig.runTo(rig.now + 600 * SECOND);
     assertThat(rig.sentAt.size() - sent).isLessThanOrEqualTo(11);
@@ -137,7 +137,9 @@ class HostileDigestTest {
         .toList();
   }
 
-  /** A single node that receives any message. */
+  /**
+   * A single node to which a test can send arbitrary messages.
+   */
   private static final class Rig implements GossipNetwork {
     final AntiEntropy convergence;
     final List<Long> sentAt = new ArrayList<>();

@@ -10,7 +10,9 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A node joins a fleet with 1,000 keys, without any keys or with many different ones. */
+/**
+ * Tests a node that joins a cluster with 1,000 keys, either with no keys or with many that differ.
+ */
 class ManyKeysTest {
   private static final int KEYS = 1000;
 
@@ -28,7 +30,7 @@ class ManyKeysTest {
     long messages = simulation.messages();
     while (!simulation.converged() && simulation.now < start + 900 * SECOND) {
       simulation.runTo(simulation.now + 10 * SECOND);
-      // Nothing is lost, and the fleet stays close to the message rate.
+      // No key is lost, and the cluster stays close to the message rate limit.
       int held = empty.disk.getOrDefault(PRODUCT, Map.of()).size();
       assertThat(held).isGreaterThanOrEqualTo(before);
       before = held;

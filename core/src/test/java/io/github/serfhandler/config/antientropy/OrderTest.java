@@ -17,8 +17,7 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 
 /**
- * All nodes end with the same order of the members, although nodes with an earlier version of this
- * program sort them and pass that on.
+ * Checks that nodes converge on the same order of JSON fields, although nodes that run an earlier release sort the fields and forward the sorted form.
  */
 class OrderTest {
   private static final String PRODUCT = "product1";
@@ -30,7 +29,9 @@ class OrderTest {
   private long now;
   private int digests;
 
-  /** What a node has of a key. */
+  /**
+   * The version and field order that a node has stored for a key.
+   */
   private record Stored(Version version, String order) {
     boolean isReplacedBy(Stored other) {
       return other.version.isNewerThan(version)
@@ -125,7 +126,7 @@ class OrderTest {
               Revisions.revision(1 + random.nextInt(2), content),
               order == 0 ? "" : ("" + order).repeat(16));
       String key = "key" + random.nextInt(KEYS);
-      // Most nodes miss it, for example because they are restarted.
+      // Most nodes miss the update, for example because they are restarting.
       nodes.stream().filter(node -> random.nextInt(3) == 0).forEach(n -> n.receive(key, update));
     }
     pass(300);
@@ -137,6 +138,7 @@ class OrderTest {
     assertThat(nodes.get(3).stored.values()).anyMatch(stored -> !stored.order.isEmpty());
     int before = digests;
     pass(600);
-    assertThat(digests - before).isLessThanOrEqualTo(20); // As without orders: one or two a minute.
+    // The idle rate is the same as without field orders: one or two digests a minute.
+    assertThat(digests - before).isLessThanOrEqualTo(20);
   }
 }

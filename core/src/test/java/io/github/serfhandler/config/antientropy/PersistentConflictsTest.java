@@ -65,7 +65,7 @@ class PersistentConflictsTest {
     long before = fleet.simulation.repairs;
     fleet.simulation.start(broken);
     fleet.simulation.runTo(fleet.simulation.now + 120 * Simulation.SECOND);
-    // It counts as new in its first three digests.
+    // The broken node is treated as newly started for its first three digests.
     assertThat(fleet.simulation.repairs - before).isBetween(14L, 8L * 14);
     before = fleet.simulation.repairs;
     fleet.simulation.runTo(fleet.simulation.now + 120 * Simulation.SECOND);

@@ -3,7 +3,9 @@ package io.github.serfhandler.config.antientropy;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonObject;
 
-/** Revisions for tests. */
+/**
+ * Creates {@code Version} objects for tests.
+ */
 final class Revisions {
   private Revisions() {}
 

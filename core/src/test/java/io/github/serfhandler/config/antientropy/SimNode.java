@@ -10,27 +10,41 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** A node of a {@link Simulation}: its disk, which survives restarts, and its convergence. */
+/**
+ * A node in a {@link Simulation}. It consists of a disk, which survives restarts, and an {@code AntiEntropy} instance.
+ */
 final class SimNode implements GossipNetwork {
   final int number;
   final boolean servesPulls;
 
-  /** The content of its disk: the revision of each key of each product. */
+  /**
+   * The stored version of each key, by product and key.
+   */
   final Map<String, Map<String, Version>> disk = new HashMap<>(2);
 
-  /** The number of its network partition. */
+  /**
+   * The number of the network partition that the node is in.
+   */
   int part;
 
-  /** Whether it rejects all versions above 1, as a validation rule would. */
+  /**
+   * Whether the node rejects all versions above 1, as a validation rule might.
+   */
   boolean refuses;
 
-  /** Whether its directory is not writable. */
+  /**
+   * Whether the node behaves as if its directory were not writable.
+   */
   boolean storesNothing;
 
-  /** The maximum number of keys; beyond it, the oldest deletions are archived. */
+  /**
+   * Maximum number of keys. Beyond this limit, the oldest tombstones are archived.
+   */
   int maxKeys = Integer.MAX_VALUE;
 
-  /** Its archived deletions by product and key, which survive restarts. */
+  /**
+   * Archived tombstones by product and key. They survive restarts.
+   */
   private final Map<String, Version> archived = new HashMap<>(2);
 
   boolean up = true;
@@ -58,7 +72,9 @@ final class SimNode implements GossipNetwork {
     return convergence;
   }
 
-  /** Loses everything except its disk, and loads it. */
+  /**
+   * Starts the node: discards all in-memory state and loads the keys from its disk.
+   */
   void start(Set<String> products, int fleet, long now) {
     convergence = fresh();
     convergence.fleet(fleet);
@@ -91,7 +107,7 @@ final class SimNode implements GossipNetwork {
   }
 
   private void store(String product, String key, Version revision, long now) {
-    // In the order of time.
+    // Keys are kept in the order in which they were last stored.
     Map<String, Version> keys = disk.computeIfAbsent(product, any -> new LinkedHashMap<>(16));
     keys.remove(key);
     if (keys.size() >= maxKeys) {
@@ -118,7 +134,7 @@ final class SimNode implements GossipNetwork {
       Version removed = disk.getOrDefault(product, Map.of()).remove(key);
       if (removed != null) {
         archived.put(product + "/" + key, removed);
-        // As in a real node, this is not reported while the algorithm runs.
+        // As in a real node, the removal is reported later, not while the algorithm is running.
         simulation.at(simulation.now, () -> report(product, key));
       }
     }
@@ -131,7 +147,9 @@ final class SimNode implements GossipNetwork {
     }
   }
 
-  /** The maximum number of messages that it sent within one second. */
+  /**
+   * Returns the highest number of messages that the node sent within one second.
+   */
   int busiestSecond() {
     return busiestSecond;
   }

@@ -8,7 +8,9 @@ import io.github.serfhandler.config.Version;
 import java.util.HashSet;
 import java.util.Set;
 
-/** A fleet in sync, to measure the cost of repairs. */
+/**
+ * A simulated cluster that starts in sync and is used to measure the cost of repairs.
+ */
 final class SimulatedFleet {
   /** The cost of repairing one lost update. */
   record Healed(double seconds, long repairs, long digests) {}
@@ -34,7 +36,9 @@ final class SimulatedFleet {
     return new SimulatedFleet(simulation);
   }
 
-  /** Returns the digests of the whole fleet per Imax. */
+  /**
+   * Runs the simulation for {@code intervals} times Imax and returns the cluster's average number of messages per Imax.
+   */
   double digestsPerImax(int intervals) {
     long before = simulation.messages();
     simulation.runTo(simulation.now + intervals * imax());
@@ -66,7 +70,7 @@ final class SimulatedFleet {
     long digests = simulation.digests;
     boolean healed = simulation.runUntil(simulation::converged, SECOND / 10, start + 10 * imax());
     double seconds = (double) (simulation.now - start) / SECOND;
-    // Include the messages until the fleet is as quiet as before.
+    // Include the messages that are sent until the cluster is idle again.
     simulation.runTo(start + 10 * imax());
     if (!healed) {
       throw new AssertionError("not repaired within ten times Imax");
@@ -74,7 +78,9 @@ final class SimulatedFleet {
     return new Healed(seconds, simulation.repairs - repairs, simulation.digests - digests);
   }
 
-  /** Has all nodes find the same change within 0.1 s; returns how many broadcast it. */
+  /**
+   * Makes all nodes find the same change in a source within 0.1 s, and returns how many of them broadcast it.
+   */
   long findEverywhere(int number) {
     Version found = revision(number, "found");
     long repairs = simulation.repairs;
@@ -91,7 +97,9 @@ final class SimulatedFleet {
     return simulation.repairs - repairs;
   }
 
-  /** Publishes an update that all nodes receive; a node may reject it. Then time passes. */
+  /**
+   * Delivers an update to all nodes, which may reject it, and then runs the simulation for {@code intervals} times Imax.
+   */
   void publish(int intervals) {
     version++;
     Version update = revision(version, "refused");
@@ -109,7 +117,9 @@ final class SimulatedFleet {
         simulation::converged, SECOND / 10, simulation.now + intervals * imax());
   }
 
-  /** Whether the last digests that a node received were equal to its own. */
+  /**
+   * Whether the last digests that the node received matched its own state.
+   */
   boolean isSettled(int node) {
     return !simulation.nodes.get(node).convergence().outOfSync().containsValue(true);
   }

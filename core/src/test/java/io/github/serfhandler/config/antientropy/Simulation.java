@@ -11,14 +11,18 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Simulates a fleet in virtual time on one thread. The same seed gives the same run. */
+/**
+ * Simulates a cluster in virtual time on one thread. The same seed gives the same run.
+ */
 final class Simulation {
   static final long SECOND = 1_000_000_000L;
   static final String PRODUCT = "product1";
 
   private static final long TO_ITSELF = 400_000;
 
-  /** An event at a node, or at the whole fleet if the node is null. */
+  /**
+   * A scheduled event for one node, or for the whole cluster if {@code node} is null.
+   */
   private record SimulatedEvent(
       long at, long order, @Nullable SimNode node, @Nullable Runnable what)
       implements Comparable<SimulatedEvent> {
@@ -33,7 +37,9 @@ final class Simulation {
   final List<SimNode> nodes = new ArrayList<>();
   final Set<String> products;
 
-  /** The newest revisions, published or present at the start. */
+  /**
+   * The newest version of each key that was published or present at the start, by product and key.
+   */
   final Map<String, Map<String, Version>> newest = new HashMap<>();
 
   Gossip gossip = Gossip.PERFECT;
@@ -85,7 +91,9 @@ final class Simulation {
         .merge(key, revision, (a, b) -> a.isNewerThan(b) ? a : b);
   }
 
-  /** Starts one node or all nodes. */
+  /**
+   * Starts or restarts a node.
+   */
   void start(SimNode node) {
     node.start(products, nodes.size(), now);
     wake(node);
@@ -149,7 +157,9 @@ final class Simulation {
         });
   }
 
-  /** Runs the node at its next deadline. */
+  /**
+   * Schedules the node to run at its next deadline.
+   */
   void wake(SimNode node) {
     if (!node.up) {
       return;
@@ -161,7 +171,9 @@ final class Simulation {
     }
   }
 
-  /** Advances the time to this point. */
+  /**
+   * Processes events until the virtual time reaches {@code end}.
+   */
   void runTo(long end) {
     while (!events.isEmpty() && events.element().at() <= end) {
       SimulatedEvent one = events.remove();
@@ -182,7 +194,9 @@ final class Simulation {
     now = end;
   }
 
-  /** Advances the time until the condition is true or the end is reached; returns the condition. */
+  /**
+   * Advances the virtual time until the condition holds or {@code end} is reached, and returns whether the condition holds.
+   */
   boolean runUntil(BooleanSupplier so, long step, long end) {
     while (now < end && !so.getAsBoolean()) {
       runTo(Math.min(end, now + step));
@@ -204,7 +218,9 @@ final class Simulation {
     return outOfDate;
   }
 
-  /** Returns the messages so far. */
+  /**
+   * Returns the number of digests and repairs sent so far.
+   */
   long messages() {
     return digests + repairs;
   }

@@ -38,7 +38,9 @@ class CatalogMetadataTest {
         .toList();
   }
 
-  /** Each reader of a catalog sees it: files, templates, DNS, the API. */
+  /**
+   * Published metadata is added to the catalog, so files, templates, DNS and the API all see it.
+   */
   @Test
   void addsWhatIsPublished() {
     InstanceMetadata own = registered(Weights.NONE, false, "primary");
@@ -78,7 +80,9 @@ class CatalogMetadataTest {
     assertThat(weights(Weights.NONE, false)).containsExactly(100, 100);
   }
 
-  /** Otherwise HAProxy would answer 503 as soon as the last one warns. */
+  /**
+   * Otherwise HAProxy would return 503 as soon as the last instance enters the warning state.
+   */
   @Test
   void keepsInstancesThatWarnInUseIfThereAreNoOthers() {
     assertThat(weights(new Weights(10, 0), true)).containsExactly(0, 1);

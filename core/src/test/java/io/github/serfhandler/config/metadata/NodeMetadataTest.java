@@ -61,10 +61,12 @@ class NodeMetadataTest {
     SharedMetadata shared = new SharedMetadata(all.withWarning(false), true);
     assertThat(SharedMetadata.of(shared.content())).isEqualTo(shared);
     assertThat(new SharedMetadata(InstanceMetadata.NONE, false).content())
-        .isEqualTo(json("{'meta':{},'tags':[]}")); // As older versions write it.
+        .isEqualTo(json("{'meta':{},'tags':[]}")); // Older releases write this format.
   }
 
-  /** Any member can publish such a key. */
+  /**
+   * Any cluster member can publish a metadata key with such content.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -90,7 +92,9 @@ class NodeMetadataTest {
         .isEqualTo(Map.of("1", InstanceMetadata.NONE));
   }
 
-  /** Nobody has to do anything about it. */
+  /**
+   * Two concurrent first registrations need no action from an operator, so they are not reported as a conflict.
+   */
   @Test
   void twoFirstRegistrationsAreNoConflict(@TempDir Path folder) throws Exception {
     FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
@@ -107,7 +111,9 @@ class NodeMetadataTest {
     return Update.of(key, 1, new SharedMetadata(tags(tag), isRegistered).content());
   }
 
-  /** The mass-loss guard keeps instances over a restart, without their registrations. */
+  /**
+   * The mass-loss guard retains instances across a restart, but not their registrations.
+   */
   @Test
   void knowsAnInstanceByItsAddressOrThatOfItsNode() throws Exception {
     PublishedMetadata published =

@@ -7,12 +7,16 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Builds what is published about the services of the product {@code shop}. */
+/**
+ * Builds the published metadata for services of the product {@code shop}.
+ */
 public final class ShopMetadata {
   private final Map<Key, SharedMetadata> shared = new HashMap<>();
   private final Map<Key, NodeMetadata> own = new HashMap<>();
 
-  /** Adds what people have written about all instances of a service. */
+  /**
+   * Adds user-written metadata that applies to all instances of a service.
+   */
   public ShopMetadata shared(String service, ServiceMetadata labels) {
     shared.put(
         SharedMetadata.key("shop", service),
@@ -20,7 +24,9 @@ public final class ShopMetadata {
     return this;
   }
 
-  /** Adds what a node has published of its instances, by their places. */
+  /**
+   * Adds the metadata that a node has published for its instances, keyed by port or by address and port.
+   */
   public ShopMetadata own(String node, String service, Map<String, InstanceMetadata> instances) {
     own.put(
         NodeMetadata.key("shop", node, service),

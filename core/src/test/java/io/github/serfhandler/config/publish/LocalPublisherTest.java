@@ -95,7 +95,8 @@ class LocalPublisherTest {
             ReplicaTest.ROLLING);
     strict.keep("shop");
     publisher = publisher(strict, UnaryOperator.identity());
-    assertThat(publish("{\"a\": 1}")).isTrue(); // It changes nothing.
+    // Publishing the same content is allowed, because it changes nothing.
+    assertThat(publish("{\"a\": 1}")).isTrue();
     assertThatThrownBy(() -> publish("{\"a\": 2}"))
         .hasMessageEndingWith("run: serf-handler config publish shop db FILE --rolling");
     assertThatThrownBy(() -> publisher.publish(DB, Optional.empty(), newest -> true, "api"))
@@ -109,7 +110,7 @@ class LocalPublisherTest {
     assertThat(publish("{\"a\": 2}")).isTrue();
     assertThat(newest()).isEqualTo(Version.of(2, object("{\"a\": 2}")));
     assertThat(publish("{\"a\": 2}")).isTrue();
-    assertThat(sent).hasSize(2); // The last one changed nothing.
+    assertThat(sent).hasSize(2); // The last call changed nothing, so nothing was sent.
     assertThat(publisher.publish(DB, Optional.empty(), newest -> true, "api")).isTrue();
     assertThat(publisher.publish(DB, Optional.empty(), newest -> true, "api")).isTrue();
     assertThat(newest()).isEqualTo(Version.ofDeletion(3));
@@ -147,7 +148,7 @@ class LocalPublisherTest {
     publisher = publisher(replica, UnaryOperator.identity());
     assertThatThrownBy(() -> publish("{\"a\": 2}")).isInstanceOf(RejectedException.class);
     publisher = publisher(replica, key::sign);
-    // The same content, as the nodes do not accept the unsigned one any more.
+    // The same content is published again, because the nodes do not accept the unsigned version.
     assertThat(publish("{\"a\": 1}")).isTrue();
     assertThat(replica.newest(DB).orElseThrow().signature()).isPresent();
   }

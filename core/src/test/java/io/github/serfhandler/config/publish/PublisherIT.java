@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Tests with a real agent which kind of message carries an update. */
+/**
+ * Tests which kind of message carries an update, using a real Serf agent.
+ */
 @Timeout(600)
 class PublisherIT {
   private static final String NODE = "a-node-of-a-quite-usual-name";
@@ -30,10 +32,14 @@ class PublisherIT {
 
   private final Publisher.Limits limits = Publisher.Limits.DEFAULT;
 
-  /** The bytes that a query needs in addition to an event. */
+  /**
+   * The number of bytes by which a query payload is longer than the event payload.
+   */
   private static final int QUIET = ",\"q\":true".length();
 
-  /** Creates an update whose event message has this length. */
+  /**
+   * Creates an update whose event payload has the given length.
+   */
   private static Update ofSize(int bytes) {
     Update update = Update.of(new Key("p", "k"), 1, JsonObject.builder().put("a", "").build());
     int more = bytes - ConfigMessage.of(update).length;

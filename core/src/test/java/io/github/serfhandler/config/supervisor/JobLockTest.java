@@ -45,7 +45,9 @@ class JobLockTest {
     assertThat(running("job")).isEmpty();
   }
 
-  /** The fields are the start time, the PID namespace and the boot. */
+  /**
+   * Fields 1 to 3 of the lock file are the start time, the PID namespace and the boot ID.
+   */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
   void anotherProcessWithTheSameIdIsNotTheJob(int field) throws IOException {

@@ -34,7 +34,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs real programs with the files that an agent would keep. */
+/**
+ * Tests the supervisor with real programs and with the files that the daemon would maintain.
+ */
 @Timeout(300)
 class SupervisorIT {
   private static final String WAIT = "while :; do sleep 0.1; done";
@@ -169,7 +171,9 @@ class SupervisorIT {
     await().untilAsserted(() -> assertThat(report()).contains("\"failure\":false"));
   }
 
-  /** Returns what the agent reads for status. It cannot test the file's lock in this process. */
+  /**
+   * Returns the report that the daemon reads for its status. The file is read directly, because its lock cannot be tested from this process.
+   */
   private String report() throws IOException {
     try (Stream<Path> files = Files.list(folder.resolve(StateFile.FOLDER).resolve(Report.FOLDER))) {
       return Files.readString(files.findFirst().orElseThrow());

@@ -28,7 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests which variables a program gets from keys and from folders of Consul's keys. */
+/**
+ * Tests which environment variables a program gets from configuration keys and from Consul KV prefixes.
+ */
 class ValueFilesTest {
   @TempDir Path conf;
 

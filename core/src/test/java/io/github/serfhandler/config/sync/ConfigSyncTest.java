@@ -48,9 +48,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the queue of the synchronisation. Its clock is manual, so nothing is repeated. */
+/**
+ * Tests the message queue of {@code ConfigSync}. The clock is manual, so no periodic work is repeated.
+ */
 class ConfigSyncTest {
-  /** Length of the queue. */
+  /**
+   * Capacity of the queue in {@code ConfigSync}.
+   */
   private static final int MAX_QUEUE = 4096;
 
   private static final byte[] INVALID_DIGEST = {};
@@ -157,7 +161,8 @@ class ConfigSyncTest {
           }
         });
     sync.changed(first.key(), first.version());
-    busy.await(); // By now the replica has notified the synchronisation, too: one message.
+    // By this point the replica has also notified ConfigSync, which occupies one queue slot.
+    busy.await();
     for (int i = 0; i < MAX_QUEUE - 2; i++) {
       sync.digestReceived(INVALID_DIGEST);
     }
@@ -166,7 +171,9 @@ class ConfigSyncTest {
     await().until(() -> done.getCount() == 0);
   }
 
-  /** A program may have read the file in between, and goes on with that if nobody tells it. */
+  /**
+   * A program may have read the edited file, and would keep using that content unless it is notified.
+   */
   @Test
   void reportsAnEditThatWasUndoneBeforeTheNextLook() throws Exception {
     BlockingQueue<String> seen = new LinkedBlockingQueue<>();
@@ -196,7 +203,9 @@ class ConfigSyncTest {
         .containsExactly("db 1", "look 1", "look 2", "look 3", "edited db", "db 1", "look 4");
   }
 
-  /** Lets the synchronisation read the directories, where another process has changed a key. */
+  /**
+   * Changes a key as another process would, and waits until {@code ConfigSync} has rescanned the directories.
+   */
   private void look(BlockingQueue<String> seen, int number) throws InterruptedException {
     Update update = PeerNode.update("look", number, number);
     assertThat(replica.store().apply(update, "test").changed()).isTrue();
@@ -225,7 +234,7 @@ class ConfigSyncTest {
               } else if (key.equals(next.key())) {
                 now.addAndGet(Duration.ofSeconds(4).toNanos());
               } else {
-                agent.awaitRequest("event", 1); // Fails after a while.
+                agent.awaitRequest("event", 1); // The wait fails after a timeout.
                 done.countDown();
               }
             } catch (InterruptedException e) {
@@ -285,7 +294,9 @@ class ConfigSyncTest {
         .contains("the next comparison repeats its work");
   }
 
-  /** Other members can send them faster than this node compares. */
+  /**
+   * Other cluster members can send digests faster than this node can process them.
+   */
   @Test
   void dropsDigestsThatNeedTooMuchMemory() throws Exception {
     Update first = PeerNode.update("first", 1, 1);
@@ -321,7 +332,9 @@ class ConfigSyncTest {
     sent.countDown();
   }
 
-  /** The record was written and the file was not, for example because the disk was full. */
+  /**
+   * The history file was written but the configuration file was not, for example because the disk was full.
+   */
   @Test
   void reportsAChangeOnceItsFileIsWritten() throws Exception {
     replica.keep("other");
@@ -332,7 +345,7 @@ class ConfigSyncTest {
     Path product = confDir.resolve("shop");
     Files.delete(product.resolve("first.json"));
     Files.delete(product);
-    Files.createFile(product); // Not a directory.
+    Files.createFile(product); // A regular file in place of the directory makes the write fail.
     BlockingQueue<Key> changed = new LinkedBlockingQueue<>();
     replica.addListener(
         new Replica.Listener() {
@@ -351,7 +364,9 @@ class ConfigSyncTest {
     assertThat(product.resolve("first.json")).exists();
   }
 
-  /** Lets time pass for the thread of the synchronisation; returns false. */
+  /**
+   * Advances the clock and wakes the {@code ConfigSync} thread. Always returns false.
+   */
   private boolean later(Duration time) {
     now.addAndGet(time.toNanos());
     sync.digestReceived(INVALID_DIGEST); // Wakes the thread.
@@ -383,7 +398,7 @@ class ConfigSyncTest {
   @Tag("slow")
   void readsTheFilesOfANewProductWhileMessagesArrive() {
     Update other = Update.ofDeletion(new Key("other", "key"), 1);
-    // Often, because two threads must write at the same moment for a request to be lost.
+    // Repeat many times, because a request is lost only if two threads write at the same moment.
     for (int i = 0; i < 200; i++) {
       for (int n = 0; n < MAX_QUEUE - 100; n++) {
         if (n == 500) {

@@ -37,10 +37,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests messages of earlier builds, whose nodes can be in the fleet until the last one is updated:
- * {@code first-format.txt} is from nodes of commit 67d2ff01, {@code second-format.txt} of 5235e92d.
- * The lines have what a member of the fleet received, then questions with the answer of a node, and
- * requests to its peer port with the reply.
+ * Tests compatibility with messages of earlier builds, which can remain in a cluster until the last node is upgraded.
+ * <p>{@code first-format.txt} was captured from commit 67d2ff01 and {@code second-format.txt} from 5235e92d. Each file lists the messages that a cluster member received, then queries with a node's responses, and requests to its peer port with the responses.
  */
 class EarlierMessagesTest {
   private static final PeerSecret SECRET = PeerSecret.of("a-test-secret-of-16");
@@ -49,7 +47,9 @@ class EarlierMessagesTest {
   private final ConfigHandler handler = new ConfigHandler();
   private PeerNode peer;
 
-  /** A line: {@code query config_updated {"p":…}}, {@code answer {"products":…}}. */
+  /**
+   * A line of a capture file, such as {@code query config_updated {"p":…}} or {@code answer {"products":…}}.
+   */
   private record Line(String kind, String text) {
     static Line of(String line) {
       String[] parts = (line + " ").split(" ", 2);
@@ -87,7 +87,9 @@ class EarlierMessagesTest {
             (level, text) -> assertThat(level).as(text).isLessThan(System.Logger.Level.WARNING)));
   }
 
-  /** Applies what the nodes received; the long value comes over the peer port. */
+  /**
+   * Applies the captured events and queries. The long value is stored directly, because it was transferred over the peer port.
+   */
   private void receive(List<Line> lines) throws InterruptedException {
     JsonObject content = JsonObject.builder().put("text", "third-" + "x".repeat(2000)).build();
     peer.store(Update.of(new Key("shop", "long"), 1, content));
@@ -114,10 +116,11 @@ class EarlierMessagesTest {
     for (int i = 0; i < lines.size(); i++) {
       if (lines.get(i).kind.equals("question")) {
         questions++;
-        // Earlier versions ignore these values.
+        // Remove the JSON fields that earlier releases ignore.
         String answer =
             call(lines.get(i)).answer().text().replaceAll(",\"(w\":\"\"|p\":\\d+)|\"n\":1,", "");
-        if (file.startsWith("first")) { // Further values do not matter to such a node.
+        // Remove the trailing array elements, which a node of the first format ignores.
+        if (file.startsWith("first")) {
           answer = answer.replaceAll("(\\[\"shop\",\\d+,\"\\w+\",\\d+),\\d+,\\d+]", "$1]");
         }
         assertThat(answer.replaceAll("\"t\":\\d+", "\"t\":1"))
@@ -163,7 +166,7 @@ class EarlierMessagesTest {
     peer.store(PeerNode.update("db", 3, 10), PeerNode.update("web", 1, 10));
     peer.store(PeerNode.update("longest", 1, 900_000), PeerNode.update("gone", 1, 10));
     peer.store(Update.ofDeletion(new Key("shop", "gone"), 2));
-    // It answers the first format byte for byte as such a node: see above.
+    // This server's responses are byte for byte those of a first-format node, as thePeerPortSendsTheSameAsBefore shows.
     try (PeerServer server = peer.serve();
         PeerFetcher fetcher = empty.fetcher()) {
       String tag = "127.0.0.1:" + server.address().getPort();

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replays the exchanges on the peer port of released nodes, as the server and as the client. */
+/**
+ * Replays peer port exchanges that were captured from released nodes, against both the server and the client.
+ */
 @Timeout(60)
 class FrozenPeerMessagesTest {
   private static final PeerSecret SECRET = PeerSecret.of("a-test-secret-of-16");
@@ -41,7 +43,9 @@ class FrozenPeerMessagesTest {
 
   @TempDir Path temp;
 
-  /** A request as it was on the network, and the decrypted request and response. */
+  /**
+   * A captured exchange: the raw HTTP request, and the decrypted request and response.
+   */
   private record Captured(Payload http, String request, String response) {}
 
   private static byte[] body(byte[] http) {

@@ -55,7 +55,9 @@ class LeftProductsTest {
     check(ProductSubscription.of(subscribed, Set.of()), used, time);
   }
 
-  /** The tag of the node itself does not count: the settings may have other products. */
+  /**
+   * Runs one check. The node's own tag has no effect, because the settings may list other products.
+   */
   private void check(ProductSubscription subscription, Set<String> used, long time)
       throws Exception {
     Catalog catalog =
@@ -81,7 +83,9 @@ class LeftProductsTest {
     assertThat(log.lines()).hasSize(2).anyMatch(line -> line.contains("removed shop/db.json"));
   }
 
-  /** By a wrong tag on all nodes, for example. */
+  /**
+   * All nodes can leave a product at once, for example because of a wrong tag.
+   */
   @Test
   void keepsTheLastCopyUntilAnotherNodeHadTimeToGetIt() throws Exception {
     other = MemberStatus.FAILED;
@@ -115,7 +119,9 @@ class LeftProductsTest {
     assertThat(conf.resolve("shop/db.json")).doesNotExist();
   }
 
-  /** The last node of a product went away, which the node sees because it belongs to all. */
+  /**
+   * A node that belongs to all products sees a product disappear when the last node of that product goes down.
+   */
   @Test
   void keepsTheFilesOfANodeThatBelongsToAllProducts() throws Exception {
     ProductSubscription all = new ProductSubscription(new TreeSet<>(BANK), new TreeSet<>(), true);
@@ -127,7 +133,9 @@ class LeftProductsTest {
     assertThat(conf.resolve("shop/db.json")).as("after a change of the settings").doesNotExist();
   }
 
-  /** Another process may keep it in the same directory. */
+  /**
+   * Another process may maintain that product in the same directory.
+   */
   @Test
   void keepsAProductThatTheNodeNeverHad() throws Exception {
     store.apply(Update.of(new Key("other", "db"), 1, JsonObject.EMPTY), "test");

@@ -75,7 +75,8 @@ class PeerFetcherTest {
     PeerNode a = node("a", UpdateValidator.ACCEPT_ALL);
     PeerNode b = node("b", UpdateValidator.ACCEPT_ALL);
     a.store(Update.of(key, 1, written));
-    b.store(Update.of(key, 1, written.sorted())); // As from a node of an earlier version.
+    // A node that runs an earlier release would have sent the fields sorted.
+    b.store(Update.of(key, 1, written.sorted()));
     try (PeerServer server = a.serve();
         PeerFetcher fetcher = b.fetcher(server)) {
       fetcher.pull("shop", "node0");

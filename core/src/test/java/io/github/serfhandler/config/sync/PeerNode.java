@@ -21,7 +21,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Configuration of the product shop in a directory, with a peer server and client. */
+/**
+ * A test node that stores the configuration of the product {@code shop} in a directory, with a peer server and client.
+ */
 final class PeerNode {
   static final PeerSecret SECRET = PeerSecret.of("correct horse battery");
 

@@ -31,8 +31,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the peer port with clients that do not know the secret, hang or send false data, and with
- * such servers.
+ * Tests the peer port with clients and servers that do not know the secret, hang or send invalid data.
  */
 @Timeout(600)
 class PeerServerTest {
@@ -179,7 +178,7 @@ class PeerServerTest {
                   thrown.complete(e);
                 }
               });
-      silent.accept().close(); // The previous message.
+      silent.accept().close(); // Discard the connection of the previous request.
       waiting.start();
       try (Socket unused = silent.accept()) {
         waiting.interrupt();

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests commands with real processes, threads and times. */
+/**
+ * Tests the commands that run after a configuration change, with real processes, threads and clocks.
+ */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ChangeCommandsIT {
   private final long created = System.nanoTime();
@@ -35,7 +37,9 @@ class ChangeCommandsIT {
   @TempDir Path folder;
   private final RecordingLog log = new RecordingLog();
 
-  /** Rules whose commands run. */
+  /**
+   * The objects that run the commands of a set of rules.
+   */
   private record Commands(ChangeCommands changes, ManagedFiles files) implements AutoCloseable {
     void changed(Key key, Version version) {
       changes.changed(key, version);
@@ -97,7 +101,7 @@ class ChangeCommandsIT {
     List<Rule> rules = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       String script = "cd %s; echo $$ > %d.pid; touch began%2$d; sleep 1000".formatted(folder, i);
-      // Longer than this test may take: the end does not wait for it.
+      // The command's timeout exceeds that of the test, which shows that shutdown does not wait for it.
       rules.add(rule(List.of("/bin/sh", "-c", script), Duration.ofHours(1)));
     }
     try (Commands commands = start(rules)) {
@@ -133,7 +137,9 @@ class ChangeCommandsIT {
     assertThat(log.lines(Level.WARNING)).filteredOn(line -> line.contains(" failed: ")).hasSize(2);
   }
 
-  /** An application that needs longer to start must not be stopped again and again. */
+  /**
+   * An application that starts more slowly than the timeout allows must not be stopped repeatedly.
+   */
   @Test
   void letsARestartGoOnAfterItsTimeout() {
     String restart =
@@ -151,7 +157,9 @@ class ChangeCommandsIT {
     assertThat(log.lines(Level.INFO).get(0)).contains("takes longer than its timeout of 0.1 s");
   }
 
-  /** The process ends soon, and nobody would repeat the command. */
+  /**
+   * A short-lived process exits soon, so nothing would retry a command that it killed.
+   */
   @Test
   void leavesARestartAloneInAShortLivedProcess() {
     String restart = "until test -e go; do sleep 0.1; done; echo noise; echo started > app";

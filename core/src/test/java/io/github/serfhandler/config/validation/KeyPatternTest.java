@@ -28,7 +28,9 @@ class KeyPatternTest {
     assertThat(pattern).hasToString("shop/db-*");
   }
 
-  /** Otherwise the start of an instance would run the command for any change of configuration. */
+  /**
+   * Otherwise starting an instance would trigger a command that is meant for configuration changes.
+   */
   @Test
   void starsDoNotMeanTheMetadataOfInstances() {
     Key key = NodeMetadata.key("shop", "web1", "web");

@@ -10,8 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the library is loaded only when a content is validated, and that no lambda is used
- * before.
+ * Checks that the JSON Schema library is loaded only when content is validated, and that no lambda is used before then.
  */
 class LazySchemaLibraryIT {
   @TempDir Path folder;

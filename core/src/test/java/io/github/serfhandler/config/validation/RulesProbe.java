@@ -11,7 +11,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads a schema and validates a content. The argument is the product. */
+/**
+ * A test program that reads a schema and validates an update. The arguments are the schema file and the product.
+ */
 final class RulesProbe {
   private RulesProbe() {}
 

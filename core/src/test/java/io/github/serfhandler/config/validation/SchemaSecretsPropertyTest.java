@@ -17,7 +17,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Tag;
 import net.jqwik.api.statistics.Statistics;
 
-/** Error messages never contain a secret, whether it is a value or a name in the content. */
+/**
+ * Checks that error messages never contain a secret, whether it is a value or a field name in the content.
+ */
 class SchemaSecretsPropertyTest {
   private static final String SECRET = "5ecre7";
   private static final String DIGITS = "73310";

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the errors of a schema, and invalid schemas. */
+/**
+ * Tests schema violation messages and the handling of invalid schemas.
+ */
 @Timeout(value = 60, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SchemaTest {
   /** This pattern takes practically forever to match a long text of a's. */
@@ -24,7 +26,9 @@ class SchemaTest {
 
   private static final Path FILE = Path.of("schema.json");
 
-  /** What is said of some keywords. */
+  /**
+   * Patterns for the expected violation messages, by schema keyword.
+   */
   private static final Map<String, String> SENTENCES =
       Map.of(
           "type", "(must be .+, not |does not fit type$)",
@@ -113,7 +117,7 @@ class SchemaTest {
       })
   void validatesAsSpecifiedByTheDraft(String schema, String fits, String not, String keyword)
       throws Exception {
-    // References to the root need the whole schema: that of x is the root.
+    // The tested schema describes the field x and has its own $id, so that references to the root resolve to it.
     Schema tested = schema("{\"$ref\":\"#/$defs/t\",\"$defs\":{\"t\":" + wrap(schema) + "}}");
     assertThat(tested.violation(object("{\"x\":" + json(fits) + "}"), false)).isEmpty();
     assertThat(tested.violation(object("{\"x\":" + json(not) + "}"), false))
@@ -129,7 +133,9 @@ class SchemaTest {
         + "}}";
   }
 
-  /** For its author alone: a name may be secret. */
+  /**
+   * The misspelt field name is shown only to the author of the content, because a name may be secret.
+   */
   @Test
   void namesAMisspeltMemberAndThoseOfTheSchema() throws Exception {
     Schema schema =
@@ -199,7 +205,7 @@ class SchemaTest {
   @Test
   @Tag("slow")
   void stopsAPatternWithEndlessBacktracking() throws Exception {
-    // The reference prevents Java from caching earlier attempts.
+    // The backreference prevents Java from caching earlier attempts.
     String text = "a".repeat(100) + "!";
     Schema values = schema("{\"properties\":{\"x\":{\"pattern\":\"" + ENDLESS + "\"}}}");
     assertThat(values.violation(object("{\"x\":\"" + text + "\"}"), false))
@@ -289,10 +295,12 @@ class SchemaTest {
     assertThat(Thread.interrupted()).isTrue();
   }
 
-  /** As small as the stack of a handler's thread. */
+  /**
+   * The test thread's stack is as small as that of a handler thread.
+   */
   @Test
   void validatesTheDeepestSchemaOnASmallStack() throws Exception {
-    int depth = 31; // Each level uses two of the 64 levels of the file.
+    int depth = 31; // Each schema level uses two of the 64 nesting levels that a file may have.
     String text =
         "{\"properties\":{\"a\":".repeat(depth) + "{\"type\":\"string\"}" + "}}".repeat(depth);
     Schema schema = schema(text);
@@ -385,7 +393,7 @@ class SchemaTest {
           .hasMessageContaining("$ref names \"" + target)
           .hasMessageContaining("never fetched; copy it into $defs");
     }
-    // In another place $ref is not a reference.
+    // Inside an enum, $ref is data and not a reference.
     assertThat(schema("{\"enum\":[{\"$ref\":\"other.json\"}]}").file()).isEqualTo(FILE);
     assertThat(schema("{\"$ref\":\"#/$defs/none\"}").violation(JsonObject.EMPTY, false))
         .isPresent();

@@ -41,10 +41,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** When commands run and what they receive, with a manual clock and without threads. */
+/**
+ * Tests when change commands run and what input they receive, with a manual clock and without threads.
+ */
 class ChangeCommandsTest {
   private static final Duration QUIET = Duration.ofMillis(100);
-  private static final long START = Long.MAX_VALUE - 5_000_000L; // It overflows during the test.
+  // The clock value overflows during the test.
+  private static final long START = Long.MAX_VALUE - 5_000_000L;
 
   @TempDir Path folder;
   private final RecordingLog log = new RecordingLog();
@@ -52,7 +55,9 @@ class ChangeCommandsTest {
   private Supplier<ProgramResult> outcome = () -> exited(0);
   private long now = START;
 
-  /** A run, with its time in milliseconds. */
+  /**
+   * One run of a command. {@code at} is its start time in milliseconds.
+   */
   private record Run(long at, Map<String, String> environment, String input) {
     List<String> changes() {
       List<String> all = new ArrayList<>();
@@ -70,7 +75,9 @@ class ChangeCommandsTest {
     }
   }
 
-  /** Rules whose commands run with the manual clock. */
+  /**
+   * Runs the commands of a set of rules with the manual clock.
+   */
   private final class Commands implements AutoCloseable {
     final ChangeCommands changes;
     final ManagedFiles files;
@@ -150,7 +157,9 @@ class ChangeCommandsTest {
     return Version.of(number, JsonObject.EMPTY);
   }
 
-  /** A command may run {@code undrain --wait}, which asks all nodes whether their files follow. */
+  /**
+   * A command may run {@code undrain --wait}, which waits until the files on all nodes are up to date.
+   */
   @Test
   void aCommandHoldsUpNoFile() throws Exception {
     Commands commands = commands(rule("*/*"));
@@ -248,7 +257,9 @@ class ChangeCommandsTest {
     assertThat(last.changes()).endsWith("shop/k9 299 updated", "shop/k0 300 updated");
   }
 
-  /** By gossip, a new node gets a key each 100 to 200 ms; services restart 5 times in 10 s. */
+  /**
+   * Gossip delivers a key to a new node every 100 to 200 ms, but a service may restart only 5 times in 10 s.
+   */
   @Test
   void runsOnceForAllKeysOfANewNodeByDefault() throws Exception {
     Program program = Program.of(List.of("/bin/false"), Rule.DEFAULT_TIMEOUT);
@@ -264,7 +275,9 @@ class ChangeCommandsTest {
     assertThat(runs).singleElement().satisfies(run -> assertThat(run.changes()).hasSize(20));
   }
 
-  /** systemd refuses the sixth start within 10 s, when it has stopped the service already. */
+  /**
+   * systemd refuses the sixth start within 10 s, after it has already stopped the service.
+   */
   @Test
   void restartsLessOftenThanSystemdAllows() throws Exception {
     Program program = Program.of(List.of("systemctl", "restart", "app"), Rule.DEFAULT_TIMEOUT);
@@ -323,7 +336,8 @@ class ChangeCommandsTest {
         .endsWith("-1500 1500 updated");
     assertThat(runs.get(0).environment())
         .containsEntry("SERF_HANDLER_MORE_CHANGES", "true")
-        .doesNotContainKey("SERF_HANDLER_CHANGES"); // Too long for a variable.
+        // The list of changes is too long for an environment variable.
+        .doesNotContainKey("SERF_HANDLER_CHANGES");
   }
 
   @Test
@@ -414,7 +428,7 @@ class ChangeCommandsTest {
             "WARNING the command for changes of shop/*, other/* is pending and will run at the next start, if"
                 + " it is still configured");
     runs.clear();
-    commands().close(); // Another program in this directory, without rules.
+    commands().close(); // Another process without rules uses the same directory.
     outcome = () -> exited(0);
     pass(commands(rule("shop/*")), QUIET);
     assertThat(runs).singleElement().satisfies(run -> assertThat(run.changes()).hasSize(1));
@@ -467,7 +481,9 @@ class ChangeCommandsTest {
     assertThat(next.isIdle()).isTrue();
   }
 
-  /** The rest of the old work takes seconds to close. */
+  /**
+   * During a settings reload, the remaining old components can take seconds to close.
+   */
   @Test
   void startsNoCommandAfterTheBeginningOfAReload() throws Exception {
     Commands first = commands(rule("shop/*"));
@@ -502,12 +518,14 @@ class ChangeCommandsTest {
     commands.changed(key, version(1));
     pass(commands, QUIET);
     commands.changes.renewed(key, version(2));
-    commands.changed(key, version(2)); // Found in the files, too.
+    commands.changed(key, version(2)); // The same version is also detected in the files.
     pass(commands, Duration.ofMinutes(1));
     assertThat(runs).hasSize(1);
   }
 
-  /** Whatever changes and fails: in the end, the last state of each key was delivered. */
+  /**
+   * Checks that the last state of each key is eventually delivered, whatever changes and failures occur.
+   */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
   @Tag("slow")
@@ -524,7 +542,7 @@ class ChangeCommandsTest {
               delivered.put(change.substring(0, change.indexOf(' ')), change);
             }
           }
-          if (random.nextInt(3) == 0) { // Changes during the run.
+          if (random.nextInt(3) == 0) { // A key changes while the command is running.
             commands.changed(new Key("p", "late"), version(runs.size()));
             last.put("p/late", "p/late " + runs.size() + " updated");
           }

@@ -19,7 +19,7 @@ import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 
 /**
- * In the end the files are current and each program has reloaded them, whatever fails in between.
+ * Checks that the files are eventually up to date and that each program has reloaded them, whatever fails in between.
  */
 class ConvergingTest {
   private static final List<String> NAMES = List.of("a.cfg", "b.cfg");

@@ -20,26 +20,37 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A group of files with a manual clock and simulated programs. */
+/**
+ * A {@code FileGroup} with a manual clock and simulated programs.
+ */
 final class FileGroupFixture {
-  static final long START = Long.MAX_VALUE - 5_000_000L; // It overflows during the test.
+  // The clock value overflows during the test.
+  static final long START = Long.MAX_VALUE - 5_000_000L;
 
   final RecordingLog log = new RecordingLog();
   final ManualClock clock = ManualClock.create();
 
-  /** The programs that ran: the last argument, and for a check the content of the file. */
+  /**
+   * One entry for each program that ran: its last argument or, for a check, the content of the checked file.
+   */
   final List<String> ran = new ArrayList<>();
 
   Function<String, ProgramResult> outcome = what -> exited(0);
   long now = START;
 
-  /** Runs after each line of the log, as another thread could at that moment. */
+  /**
+   * A hook that runs after each log line, to simulate another thread acting at that moment.
+   */
   Runnable logged = () -> {};
 
-  /** How long the last reload may exceed its timeout. */
+  /**
+   * The grace period beyond its timeout that was given to the last reload.
+   */
   Duration grace = Duration.ZERO;
 
-  /** What the last reload does while it runs. */
+  /**
+   * The callback that the group passed with the last reload, to be called while the reload runs.
+   */
   ProgramRunner.Meanwhile meanwhile = () -> {};
 
   final FileGroups groups = new FileGroups();
@@ -100,7 +111,9 @@ final class FileGroupFixture {
     }
   }
 
-  /** Offers a snapshot as the follower does at each pass, and runs a step. */
+  /**
+   * Offers a snapshot, as {@code MembershipPoller} does on each pass, and runs a step.
+   */
   void offer(String text) {
     if (last == null || !last.self().equals(text)) {
       last = TextRenderer.snapshot(text);
@@ -117,7 +130,9 @@ final class FileGroupFixture {
     }
   }
 
-  /** Does what the group does while its command runs. */
+  /**
+   * Runs the work that the group performs while its command is running.
+   */
   void runMeanwhile() {
     try {
       meanwhile.run();

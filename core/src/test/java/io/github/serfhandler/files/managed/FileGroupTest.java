@@ -68,7 +68,9 @@ class FileGroupTest {
         .isEqualTo(new GroupStatus.Counters(1, 0, 1, 0, 0));
   }
 
-  /** The name is one that commit 67d2ff01 gave to the marker of this command. */
+  /**
+   * The marker file has the name that commit 67d2ff01 used for this command.
+   */
   @Test
   void runsAReloadThatTheFirstFormatLeftPending() throws IOException {
     Path own = Files.createDirectory(folder.resolve(".serf-handler"));
@@ -106,7 +108,8 @@ class FileGroupTest {
           if (shown.isEmpty()) {
             fixture.group.offer(TextRenderer.snapshot("new"));
             fixture.runMeanwhile();
-            fixture.now += Duration.ofSeconds(1).toNanos(); // It waits for further changes.
+            // The group waits for further changes before it writes.
+            fixture.now += Duration.ofSeconds(1).toNanos();
             fixture.runMeanwhile();
           }
           shown.add(FileGroupFixture.read(path));
@@ -120,7 +123,9 @@ class FileGroupTest {
     assertThat(folder.resolve(".serf-handler")).isDirectoryNotContaining("glob:**/reload-files-*");
   }
 
-  /** A command may read the plain files. */
+  /**
+   * A command may read files that have no reload command of their own.
+   */
   @Test
   void runsNoCommandBeforeThePlainFilesAreWritten() {
     FileGroupFixture fixture =
@@ -329,7 +334,9 @@ class FileGroupTest {
     assertThat(idle).containsExactly(true, false, true);
   }
 
-  /** New settings may correct it. */
+  /**
+   * New settings may fix the hanging reload, so it must not block them.
+   */
   @Test
   void isIdleDuringAReloadThatExceedsItsTimeout() {
     FileSpec spec = TextRenderer.file(path).reload(TextRenderer.program("reload")).build();
@@ -346,7 +353,9 @@ class FileGroupTest {
     assertThat(idle).containsExactly(false, true);
   }
 
-  /** A rollout would take a failure with a new reason for one that its change has caused. */
+  /**
+   * A rolling update would attribute a failure with a new reason to its own change.
+   */
   @Test
   void aReloadThatWorksAgainNeverFailsForAnotherReason() {
     FileSpec spec =
@@ -424,7 +433,9 @@ class FileGroupTest {
     assertThat(fixture.ran()).containsExactly("reload");
   }
 
-  /** Such a reload may restart a service that waits until no node uses it. */
+  /**
+   * Such a reload may restart a service whose shutdown waits until it is out of rotation on all nodes.
+   */
   @Test
   void aReloadOfPublishedConfigurationUsesNoService() {
     FileGroupFixture fixture =
@@ -444,7 +455,9 @@ class FileGroupTest {
     assertThat(pending).containsExactly("");
   }
 
-  /** Else its unit would wait for the reload, which waits for the unit. */
+  /**
+   * Otherwise the service's unit would wait for the reload, which in turn waits for the unit.
+   */
   @Test
   void aReloadThatRestartsAServiceOfItsFileIsNotWaitedFor() {
     FileGroupFixture fixture = new FileGroupFixture(folder, checked(path));
@@ -470,7 +483,9 @@ class FileGroupTest {
     assertThat(pending).containsExactly("updating a.cfg", "updating a.cfg", "");
   }
 
-  /** It takes the service out of the file and back; else it would restart for ever. */
+  /**
+   * The restart removes the service from the file and adds it back. Reloading for that change would restart the service forever.
+   */
   @ParameterizedTest
   @CsvSource({"with the service, 1", "with another one, 2"})
   void aReloadThatRestartsAServiceOfItsFileRunsAgainOnlyForOtherChanges(String after, int runs) {
@@ -503,7 +518,7 @@ class FileGroupTest {
     assertThat(fixture.group.progress().reason()).isEmpty();
     fixture.offer("0");
     assertThat(fixture.group.progress().reason()).isEmpty();
-    fixture.offer("1"); // Waits for more changes.
+    fixture.offer("1"); // The group is waiting for more changes.
     assertThat(fixture.group.progress().reason()).isEqualTo("updating a.cfg");
     fixture.outcome = what -> FileGroupFixture.exited(what.equals("reload") ? 3 : 0);
     fixture.pass(Duration.ofMillis(500));

@@ -28,7 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests when a running program is updated, and when it is reloaded instead. */
+/**
+ * Tests when a running program receives a live update, and when it is reloaded instead.
+ */
 class LiveUpdateTest {
   private static final LiveUpdate.Result FINE =
       new LiveUpdate.Result(false, Optional.empty(), "", List.of());
@@ -93,7 +95,9 @@ class LiveUpdateTest {
         .isDirectoryNotContaining(file -> !file.endsWith("written"));
   }
 
-  /** As HAProxy, whose file needs a check that takes long, or waits for more changes. */
+  /**
+   * The file of a program such as HAProxy may be delayed by a slow check or by debouncing.
+   */
   @Test
   void updatesARunningProgramBeforeItsFile() {
     FileSpec waiting =
@@ -106,7 +110,8 @@ class LiveUpdateTest {
     assertThat(path).hasContent("0");
     fixture.pass(Duration.ofSeconds(1));
     assertThat(path).hasContent("2");
-    assertThat(liveUpdate.calls()).containsExactly("2"); // It may need a reload now.
+    // The update is repeated, because the program may need a reload once the file is written.
+    assertThat(liveUpdate.calls()).containsExactly("2");
   }
 
   @Test
@@ -117,7 +122,8 @@ class LiveUpdateTest {
     assertThat(fixture.ran()).containsExactly("reload");
     liveUpdate.standing = FINE;
     fixture.pass(Duration.ofMinutes(1));
-    assertThat(liveUpdate.calls()).containsExactly("0", "0"); // Again after the reload.
+    // The update is repeated after the reload.
+    assertThat(liveUpdate.calls()).containsExactly("0", "0");
     assertThat(fixture.ran()).isEmpty();
   }
 
@@ -131,13 +137,15 @@ class LiveUpdateTest {
     assertThat(fixture.ran().size()).isBetween(14, 19);
   }
 
-  /** As HAProxy, whose new process cannot open a port: the command for the reload succeeds. */
+  /**
+   * For example, the reload command of HAProxy succeeds even if the new process cannot bind a port.
+   */
   @Test
   void reportsReloadsWithoutEffect() {
     FileGroupFixture fixture = fixture();
     liveUpdate.standing = new LiveUpdate.Result(true, Optional.empty(), "", List.of());
     fixture.offer("0");
-    fixture.pass(Duration.ofSeconds(3)); // It may be slow to start.
+    fixture.pass(Duration.ofSeconds(3)); // The program may just be slow to start.
     assertThat(fixture.group.status().problem()).isEmpty();
     fixture.pass(Duration.ofMinutes(1));
     assertThat(fixture.group.status().problem()).startsWith("a.cfg is reloaded without effect");
@@ -197,7 +205,9 @@ class LiveUpdateTest {
     assertThat(liveUpdate.calls()).hasSize(1);
   }
 
-  /** As HAProxy on the passive one of two load balancers: nobody has to wait for it. */
+  /**
+   * No drain has to wait for a stopped program, such as HAProxy on the passive node of a load balancer pair.
+   */
   @Test
   void aProgramThatDoesNotRunUsesNoService() throws IOException {
     FileGroupFixture fixture = fixture();

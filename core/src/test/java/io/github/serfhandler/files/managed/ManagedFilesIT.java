@@ -38,7 +38,9 @@ class ManagedFilesIT {
     return ManagedFiles.start(List.of(files), store, folder, log);
   }
 
-  /** Creates a program from shell lines. Its second argument is the folder of the test. */
+  /**
+   * Creates a program from shell lines. {@code $0} is the test's directory.
+   */
   private Program script(Duration timeout, String lines, String... args) {
     List<String> argv =
         Stream.concat(Stream.of("/bin/sh", "-c", lines, folder.toString()), Stream.of(args))
@@ -50,12 +52,16 @@ class ManagedFilesIT {
     return script(Duration.ofSeconds(20), lines, args);
   }
 
-  /** Rejects files that contain "bad". */
+  /**
+   * Creates a check program that rejects files that contain "bad".
+   */
   private Program checkProgram() {
     return script("if grep -q bad \"$1\"; then echo it is bad; exit 3; fi", "{}");
   }
 
-  /** Writes the content that it found to the file. */
+  /**
+   * Creates a reload program that appends the content of a.cfg to the file {@code loaded}.
+   */
   private Program reload() {
     return script("cat \"$0/a.cfg\" >> \"$0/loaded\"; echo >> \"$0/loaded\"");
   }
@@ -138,7 +144,7 @@ class ManagedFilesIT {
 
   @Test
   void killsARunningReloadAndLeavesItPending() throws IOException {
-    // It ends before the timeout of this class only if the close ends it.
+    // This program ends before the test times out only if closing kills it.
     Program hangs =
         script(
             Duration.ofMinutes(10), "echo $$ > \"$0/pid\"; [ -e \"$0/free\" ] || exec sleep 1000");
@@ -213,7 +219,7 @@ class ManagedFilesIT {
       awaitThat(folder.resolve("loaded"), "one\n");
       FileSpec same = TextRenderer.file(path).check(checkProgram()).reload(reload()).build();
       for (int i = 0; i < 10; i++) {
-        // It sees the same cluster, but once an older state.
+        // The one-shot process sees the same cluster, but in one iteration an older state.
         ManagedFiles.Result result =
             ManagedFiles.updateOnce(
                 List.of(same), store, folder, TextRenderer.snapshot(i == 5 ? "zero" : "one"));
@@ -226,7 +232,7 @@ class ManagedFilesIT {
                 outputs.offer(TextRenderer.snapshot("one"));
                 assertThat(path).hasContent("one");
               });
-      // Only the resident process writes this, and only the end of its reload removes the marker.
+      // Only the daemon writes this content, and the marker is removed only when its reload ends.
       outputs.offer(TextRenderer.snapshot("two"));
       await().until(() -> Files.readString(path).equals("two") && !isPending());
     }

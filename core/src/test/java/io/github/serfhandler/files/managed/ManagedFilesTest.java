@@ -63,7 +63,9 @@ class ManagedFilesTest {
         .hasMessageEndingWith("; give one of them another path, or remove it");
   }
 
-  /** As for two Serf clusters on one machine, and one /etc/hosts for both. */
+  /**
+   * For example, two Serf clusters on one machine share /etc/hosts.
+   */
   @Test
   void twoProcessesKeepABlockEachInOneFile() throws IOException {
     Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 localhost\n");
@@ -93,7 +95,7 @@ class ManagedFilesTest {
         FileSpec.of(hosts, new TextRenderer()).block().build(),
         store,
         store.originals(folder.resolve(confDir).resolve(StateFile.FOLDER))) {
-      private boolean wasWritten; // A first attempt has seen no edit.
+      private boolean wasWritten; // The first attempt has not yet seen an edit by another process.
 
       @Override
       ByteBuffer render(Snapshot snapshot, Utf8Buffer buffer, boolean isShared)
@@ -124,7 +126,9 @@ class ManagedFilesTest {
     assertThat((int) Files.getAttribute(path, "unix:mode") & 0777).isEqualTo(0600);
   }
 
-  /** Somebody adds a password to a template whose file everybody may read. */
+  /**
+   * For example, a user adds a password to a template whose output file is world-readable.
+   */
   @Test
   void hidesAFileFromOtherUsersWhenItShowsItsFirstSecret() throws IOException {
     TextRenderer renderer = new TextRenderer();

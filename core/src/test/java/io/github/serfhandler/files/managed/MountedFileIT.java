@@ -22,7 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 class MountedFileIT {
   @TempDir Path folder;
 
-  /** Updates {@code FILE} once, with a reload and without a check. Prints the result. */
+  /**
+   * A test program that updates the file in its first argument once, with a reload and without a check, and prints the result.
+   */
   static final class Probe {
     private Probe() {}
 

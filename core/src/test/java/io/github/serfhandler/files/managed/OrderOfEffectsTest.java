@@ -41,13 +41,14 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Tag;
 
 /**
- * Whatever changes, fails and takes long, and in whatever order the threads run: when the command
- * of a rule starts, all files of the node show the changes that it is told of.
+ * Checks that when the command of a rule starts, all files of the node already contain the changes that are passed to it, regardless of failures, delays and thread order.
  */
 class OrderOfEffectsTest {
   private static final List<String> KEYS = List.of("p/a", "p/b");
 
-  /** Shows the versions of its keys as a template with {@code config()} does. */
+  /**
+   * Renders the versions of its keys, like a template that calls {@code config()}.
+   */
   private static final class Versions implements Renderer {
     final World world;
     final Set<String> keys;
@@ -97,13 +98,17 @@ class OrderOfEffectsTest {
     long now;
     boolean works;
 
-    /** Whether {@code a.env} cannot be made. */
+    /**
+     * Whether rendering {@code a.env} fails.
+     */
     boolean breaks;
 
     /** Whether {@code a.env} also needs a key that is missing. */
     boolean waits;
 
-    /** Whether no command succeeds. */
+    /**
+     * Whether every command fails.
+     */
     boolean stops;
 
     int runs;
@@ -157,7 +162,9 @@ class OrderOfEffectsTest {
       return !works && random.nextInt(3) == 0;
     }
 
-    /** Checks the files at the start of each command that is told of changes. */
+    /**
+     * A runner that checks the files whenever a command starts with a list of changes.
+     */
     private final class Runner extends ProgramRunner {
       @Override
       public ProgramResult run(Program program, byte[] input) {
@@ -177,7 +184,7 @@ class OrderOfEffectsTest {
         told.forEach(World.this::requireShown);
         if (!works && random.nextInt(3) == 0) {
           now += Duration.ofSeconds(random.nextInt(90)).toNanos();
-          publish(); // While it runs.
+          publish(); // A key is published while the command is running.
           meanwhile.run();
         }
         runs++;
@@ -213,7 +220,9 @@ class OrderOfEffectsTest {
       files.configurationChanged(key);
     }
 
-    /** Runs the threads for some time, in any order, each as often as it wants. */
+    /**
+     * Steps the file groups in random order for the given time, simulating their threads.
+     */
     void pass(Duration time) throws InterruptedException {
       long end = now + time.toNanos();
       List<FileGroup> groups = new ArrayList<>(files.groups());
@@ -235,7 +244,7 @@ class OrderOfEffectsTest {
     try {
       World world = new World(seed, folder);
       if (world.random.nextBoolean()) {
-        world.publish(); // Before anything is known of the cluster.
+        world.publish(); // The key is published before the first snapshot of the cluster arrives.
         world.pass(Duration.ofSeconds(1));
       }
       world.files.give(TextRenderer.snapshot("n1"));
@@ -302,7 +311,8 @@ class OrderOfEffectsTest {
       world.pass(Duration.ofMinutes(2));
       assertThat(world.delivered).isEqualTo(world.published);
       assertThat(KEYS).noneMatch(key -> world.files.progress(key).isStuck());
-      world.waits = true; // Who waits for this node must not wait for somebody who publishes p/c.
+      // A caller that waits for this node must not be blocked until a user publishes p/c.
+      world.waits = true;
       world.publish("p/a");
       world.pass(Duration.ofMinutes(1));
       assertThat(KEYS)

@@ -24,14 +24,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A template, disk or network share that does not answer, beside files that can be written. */
+/**
+ * Tests that a template, disk or network share that hangs does not block other files.
+ */
 @Timeout(value = 60, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SlowFileTest {
   @TempDir Path folder;
   private final RecordingLog log = new RecordingLog();
   private final FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
 
-  /** Calls something before it renders. */
+  /**
+   * A renderer that runs a callback before it renders.
+   */
   private record Slow(Runnable before) implements Renderer {
     @Override
     public String fileName() {
@@ -69,7 +73,9 @@ class SlowFileTest {
     }
   }
 
-  /** Commands wait for the same answer, so they would run before the file shows the change. */
+  /**
+   * Commands wait on the same progress report, so they would otherwise run before the file contains the change.
+   */
   @Test
   void aFileIsNotDoneIfItsRenderingBeginsDuringTheQuestion() {
     TextRenderer text = new TextRenderer(Set.of("shop/db"));
@@ -131,12 +137,15 @@ class SlowFileTest {
     }
   }
 
-  /** A handler that runs next finds the files as they should be. */
+  /**
+   * A handler that runs next must find the files up to date.
+   */
   @Test
   void writesQuickFilesBeforeAnythingElseSeesTheSnapshot() {
     List<FileSpec> files = List.of(file("a", new Slow(() -> {})), file("b", new Slow(() -> {})));
     try (ManagedFiles managed = ManagedFiles.start(files, store, folder, log)) {
-      managed.offer(TextRenderer.snapshot("first")); // Loads classes.
+      // The first snapshot is slow because classes are loaded.
+      managed.offer(TextRenderer.snapshot("first"));
       await().until(() -> managed.progress().isDone());
       for (int i = 0; i < 20; i++) {
         managed.offer(TextRenderer.snapshot("text" + i));

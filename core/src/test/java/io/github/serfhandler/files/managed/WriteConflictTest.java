@@ -14,7 +14,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two programs write one file. */
+/**
+ * Tests two processes that write the same file.
+ */
 class WriteConflictTest {
   @TempDir Path folder;
 
@@ -24,7 +26,9 @@ class WriteConflictTest {
         folder.resolve(name), TextRenderer.file(folder.resolve("a.cfg")).reload(reload).build());
   }
 
-  /** Lets both agents look at the file every 3 s. */
+  /**
+   * Makes both daemons check the file every 3 s for the given time, and returns the number of reloads.
+   */
   private static int reloads(
       FileGroupFixture one, String first, FileGroupFixture other, String second, Duration time) {
     int before = one.ran.size() + other.ran.size();
@@ -63,7 +67,9 @@ class WriteConflictTest {
     assertThat(folder.resolve("a.cfg")).hasContent("new");
   }
 
-  /** As in /etc/hosts, which two clusters share. */
+  /**
+   * For example, two clusters share /etc/hosts.
+   */
   @Test
   void twoAgentsWithBlocksInOneFileDoNotDisturbEachOther() {
     List<FileGroupFixture> agents =
@@ -92,7 +98,9 @@ class WriteConflictTest {
     assertThat(one.log.lines(Level.WARNING)).isEmpty();
   }
 
-  /** For example a tool that writes all files of the machine every half an hour. */
+  /**
+   * For example, a configuration management tool rewrites all files of the machine every half hour.
+   */
   @Test
   void aRareEditIsReplacedAtOnce() throws IOException {
     FileGroupFixture one = agent("one");

@@ -67,7 +67,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the queues with real threads, without waiting for a fixed time. */
+/**
+ * Tests the handler queues with real threads and without fixed sleeps.
+ */
 @Timeout(600)
 class AgentHandlersTest {
   private static final Duration EVER = Duration.ofHours(1);
@@ -105,7 +107,9 @@ class AgentHandlersTest {
     return new AgentHandlers(agent, proxy, limits, ResidentFixture.replica(conf), conf, FILES, log);
   }
 
-  /** Replaces the queues, as at a restart, by those of handlers for all roles. */
+  /**
+   * Replaces the queues as a restart would, and registers the given handlers for all roles.
+   */
   private void restart(Handler... handlers) {
     queues.close();
     SerfHandlerProxy proxy = new SerfHandlerProxy();
@@ -160,7 +164,9 @@ class AgentHandlersTest {
     queues.update(result);
   }
 
-  /** Sets the members and reads the first calls for them. */
+  /**
+   * Starts with this node as the only member, in the given role, and consumes the initial join calls.
+   */
   private void begin(String role) throws InterruptedException {
     passed(member("self", "role=" + role));
     for (RecordingHandler probe : role.isEmpty() ? List.of(all) : probes(role)) {
@@ -376,7 +382,7 @@ class AgentHandlersTest {
     passed(member("self", "role="));
     event("note", "end");
     assertThat(all.next()).isEqualTo("note end");
-    // The join at the start and this one.
+    // The two calls are the initial join and this event.
     Awaitility.await("two calls").until(() -> count("all", "handled") >= 2);
     assertThat(count("all", "handled")).isEqualTo(2);
   }
@@ -411,7 +417,7 @@ class AgentHandlersTest {
     all.release.countDown();
     assertThat(all.next()).isEqualTo("held 1");
     assertThat(all.next()).isEqualTo("join a,b");
-    // The tag role= of the start is removed.
+    // The update is the removal of the initial role= tag.
     assertThat(all.next()).isEqualTo("update self");
     event("note", "end");
     assertThat(all.next()).isEqualTo("note end");
@@ -464,7 +470,9 @@ class AgentHandlersTest {
     assertThat(log.lines(INFO)).anyMatch(line -> line.contains("user event note: all handled in"));
   }
 
-  /** The heap is shared with everything else. */
+  /**
+   * The queues share the heap with the rest of the daemon.
+   */
   @Test
   void dropsTheOldestEventsIfTheirPayloadsAreTooLong() throws InterruptedException {
     queues.close();
@@ -476,7 +484,7 @@ class AgentHandlersTest {
     for (int i = 0; i < 10; i++) {
       event("note", i + mebibyte);
     }
-    assertThat(count("all", "waiting")).isEqualTo(2); // 8 MiB for three handlers.
+    assertThat(count("all", "waiting")).isEqualTo(2); // The three handlers share a limit of 8 MiB.
     assertThat(count("all", "dropped")).isEqualTo(8);
     event("note", "x".repeat(5 << 20));
     assertThat(count("all", "waiting")).as("a single longer one").isEqualTo(1);
@@ -637,7 +645,7 @@ class AgentHandlersTest {
     assertThat(db.next()).isEqualTo("join a,self");
     event("note", "1");
     assertThat(db.next()).isEqualTo("note 1");
-    // The call of web may still be running, although its note was read.
+    // The call of the web handler may still be running, although its note was read.
     Awaitility.await("web is gone")
         .untilAsserted(
             () ->
@@ -710,7 +718,7 @@ class AgentHandlersTest {
   void reportsABlockedHandlerAndRunsTheOthers() throws InterruptedException {
     begin("web");
     all.release.countDown();
-    // Only for this call: on a slow machine any other could time out too.
+    // The short timeout applies only to this call, because on a slow machine any other call could time out too.
     web.timeout = Optional.of(SOON);
     event("stuck", "");
     web.awaitHeld();
@@ -738,7 +746,9 @@ class AgentHandlersTest {
     }
   }
 
-  /** Who publishes configuration would see a silent node otherwise. */
+  /**
+   * Otherwise a user who publishes configuration would get no response from the node.
+   */
   @Test
   void answersThatTheHandlerOfTheConfigurationHangs() throws InterruptedException {
     CountDownLatch end = new CountDownLatch(1);
@@ -814,7 +824,9 @@ class AgentHandlersTest {
     assertThat(all.next()).isEqualTo("join a,self");
   }
 
-  /** At the end of the process nobody else would handle them. */
+  /**
+   * When the process exits, no later handlers exist that could handle the remaining events.
+   */
   @Test
   void theLastHandlersGoOnUntilAllHaveFinished() throws InterruptedException {
     begin("web");
@@ -896,7 +908,8 @@ class AgentHandlersTest {
     reloading.countDown();
     Awaitility.await().until(queues::isIdle);
     query(DrainAckQuery.NAME, question);
-    assertThat(answers.take()).isEqualTo(notYet); // The question repeats the event.
+    // The query delivers the event to the handler again.
+    assertThat(answers.take()).isEqualTo(notYet);
     Awaitility.await().until(queues::isIdle);
     query(DrainAckQuery.NAME, question);
     assertThat(answers.take()).isEqualTo("agent ok");

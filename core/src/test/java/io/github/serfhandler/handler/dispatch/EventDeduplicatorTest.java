@@ -58,7 +58,9 @@ class EventDeduplicatorTest {
                 "query_time", "" + queryTime)));
   }
 
-  /** Simulates a restart of the agent, which has lost its state. */
+  /**
+   * Simulates a restart in which the Serf agent loses its state.
+   */
   private void restartAgent() {
     members = 1;
     eventTime = 1;
@@ -120,7 +122,7 @@ class EventDeduplicatorTest {
     accept(user(1));
     accept(query(1, 1));
     restartAgent();
-    members = 3; // The agents join each other without any state.
+    members = 3; // The Serf agents join each other without any state.
     assertThat(deduplicator.checkClocks()).isFalse();
     eventTime = 2;
     queryTime = 6;
@@ -143,7 +145,7 @@ class EventDeduplicatorTest {
     accept(user(2));
     accept(query(1, 1));
     restartAgent();
-    eventTime = 3; // Both were sent before the first one is read.
+    eventTime = 3; // Both events were sent before the first one is read.
     queryTime = 6;
     accept(user(1));
     accept(user(2));
@@ -170,7 +172,7 @@ class EventDeduplicatorTest {
     accept(user(2));
     restartAgent();
     assertThat(deduplicator.checkClocks()).as("alone").isTrue();
-    members = 3; // It joins the others and takes over their clocks.
+    members = 3; // The Serf agent joins the others and adopts their Lamport clocks.
     eventTime = 3;
     queryTime = 1;
     accept(user(1));

@@ -31,7 +31,9 @@ class EventRelayTest {
     return EventRelay.after(self, nodes).stream().map(Member::name).toList();
   }
 
-  /** Each round takes the way of one message. */
+  /**
+   * Each step takes the latency of one message.
+   */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 5, 20, 100})
   void reachesAllNodesFromAnyInFewSteps(int size) {

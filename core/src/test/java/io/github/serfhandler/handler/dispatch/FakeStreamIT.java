@@ -33,7 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
-/** Tests handlers with an agent whose event stream is controlled by the test. */
+/**
+ * Tests handlers with a fake Serf agent whose event stream the test controls.
+ */
 @Timeout(600)
 class FakeStreamIT {
   private static final FakeMember SELF =
@@ -52,7 +54,7 @@ class FakeStreamIT {
     assertThat(web.next()).isEqualTo("join fake");
     assertThat(all.next()).isEqualTo("join fake");
     agent.awaitStream("stream");
-    // The reply of the agent has arrived only now.
+    // This log line shows that the Serf agent's response has arrived.
     awaitLog(System.Logger.Level.DEBUG, "listening to user events and queries");
   }
 
@@ -94,14 +96,18 @@ class FakeStreamIT {
         .until(() -> fixture.log.lines(level).stream().anyMatch(l -> l.contains(text)));
   }
 
-  /** Waits until the status has this value. */
+  /**
+   * Waits until a JSON field of handlers.json has the given value.
+   */
   private void awaitStatus(String key, Object value) {
     Awaitility.await(key + " is " + value)
         .ignoreExceptionsInstanceOf(IOException.class)
         .untilAsserted(() -> assertThat(status().get(key)).isEqualTo(value));
   }
 
-  /** Waits until the status of the handler web has this value. */
+  /**
+   * Waits until a JSON field in the status of the {@code web} handler has the given value.
+   */
   private void awaitWeb(String key, Object value) {
     Awaitility.await(key + " of web is " + value)
         .ignoreExceptionsInstanceOf(IOException.class)
@@ -289,7 +295,7 @@ class FakeStreamIT {
   @Test
   void runsTheOthersWhileOneHandlerIsBlocked() throws InterruptedException {
     fixture.close();
-    // Otherwise the stream of that one is found below.
+    // Otherwise the code below would find the stream of the closed fixture.
     Awaitility.await("no stream").until(() -> agent.streams().isEmpty());
     fixture =
         fixture(

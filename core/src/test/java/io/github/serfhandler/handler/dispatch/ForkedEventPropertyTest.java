@@ -23,10 +23,11 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** Tests arbitrary and hostile input. */
+/**
+ * Tests {@code ForkedEvent} with arbitrary and malicious input.
+ */
 class ForkedEventPropertyTest {
 
-  /** A generated member. */
   record GeneratedMember(String name, InetAddress addr, Map<String, String> tags) {}
 
   private static ForkedEvent read(Map<String, String> env, byte[] input)
@@ -112,7 +113,7 @@ class ForkedEventPropertyTest {
   }
 
   /**
-   * Removes what the format cannot express: a backslash, and a comma or an equals sign in a tag.
+   * Generates members without the characters that the format cannot express: a backslash, and a comma or an equals sign in a tag.
    */
   @Provide
   Arbitrary<List<GeneratedMember>> members() {

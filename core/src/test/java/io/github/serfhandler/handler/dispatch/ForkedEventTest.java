@@ -51,7 +51,9 @@ class ForkedEventTest {
     return ((UserEvent) read(user(), input).event()).payload();
   }
 
-  /** Returns bytes without end. */
+  /**
+   * An input stream that never ends.
+   */
   private static final class Endless extends InputStream {
     @Override
     public int read() {

@@ -23,7 +23,9 @@ class MemberDifferenceTest {
     return byName;
   }
 
-  /** The tags of one member; {@code -} if it is unknown. */
+  /**
+   * Returns a member list with one member in the given status, or an empty list for {@code -}.
+   */
   private static Map<String, Member> one(String status) {
     return status.equals("-")
         ? Map.of()

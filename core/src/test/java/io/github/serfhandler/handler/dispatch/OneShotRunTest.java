@@ -40,12 +40,16 @@ class OneShotRunTest {
   private final AtomicBoolean released = new AtomicBoolean();
   private int limit = 1024;
 
-  /** The action of a handler. */
+  /**
+   * The body of a test handler.
+   */
   private interface Body {
     @Nullable Payload handle() throws Exception;
   }
 
-  /** The action of a handler that does not handle the event. */
+  /**
+   * Marks a handler that does not want the event.
+   */
   private static final Body OTHER = () -> null;
 
   private record Lambda(String name, Body body, Optional<Duration> timeout) implements Handler {
@@ -82,7 +86,9 @@ class OneShotRunTest {
     return null;
   }
 
-  /** Ignores interrupts. */
+  /**
+   * Blocks until {@code released} is set, ignoring interrupts.
+   */
   private @Nullable Payload hold() {
     while (!released.get()) {
       LockSupport.parkNanos(1_000_000);
@@ -135,7 +141,7 @@ class OneShotRunTest {
 
   @Test
   void doesNotWaitForAHandlerThatIgnoresTheInterrupt() throws Exception {
-    // Only for this handler: on a slow machine the other one could time out too.
+    // The short timeout applies only to this handler, because on a slow machine the other one could time out too.
     proxy.register("web", new Lambda("stubborn", this::hold, Optional.of(SHORT)));
     register("good", () -> null);
     OneShotRun.Report report = run(USER, LONG, SHORT);

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests handlers with real agents. */
+/**
+ * Tests handlers with real Serf agents.
+ */
 @Timeout(600)
 class RealClusterIT {
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
@@ -77,7 +79,9 @@ class RealClusterIT {
     assertThat(followed.log.lines(WARNING)).isEmpty();
   }
 
-  /** Sends a query to another node and waits for its answer. */
+  /**
+   * Sends a query to another node and waits for its response.
+   */
   private static Map<String, Payload> echo(SerfNode asker, String asked) {
     QueryRequest query =
         QueryRequest.builder("echo")
@@ -91,7 +95,9 @@ class RealClusterIT {
     }
   }
 
-  /** A replica is promoted, and the first event for the new role follows at once. */
+  /**
+   * For example, a replica is promoted and the first event for its new role follows immediately.
+   */
   @Test
   void deliversAnEventToTheHandlersOfTheRoleThatTheNodeHasThen() throws InterruptedException {
     SerfNode node = serf.start(SerfOptions.named("a").withTag("role", "db").withProfile("local"));
@@ -106,7 +112,9 @@ class RealClusterIT {
     }
   }
 
-  /** Serf itself calls the next script only after the end of this one. */
+  /**
+   * Serf itself runs the next script only after the previous one has ended.
+   */
   @Test
   void deliversAnEventToTheRoleThatAScriptIsSetting() throws InterruptedException {
     SerfNode node = serf.start(SerfOptions.named("a").withTag("role", "db").withProfile("local"));
@@ -139,7 +147,7 @@ class RealClusterIT {
     assertThat(web.next()).isEqualTo("join a,b,c");
     nodes.get(1).setTag("svc", "p/web:80");
     assertThat(web.next()).isEqualTo("update b");
-    // Without a fourth node: with this profile it could miss the leave message.
+    // The fourth node starts later, because with this profile it could miss the leave message.
     nodes.get(1).leave();
     assertThat(web.next()).isEqualTo("leave b");
     SerfNode late = serf.start(SerfOptions.named("d").withProfile("local"));
@@ -163,7 +171,7 @@ class RealClusterIT {
     node.kill();
     node.restart();
     awaitLog(followed, "the event stream was interrupted");
-    // The agent has lost its Lamport time: the same event at the same time is a new one.
+    // The Serf agent has lost its Lamport clock, so an identical event with the same Lamport time is a new event.
     node.event("note", "1");
     assertThat(web.next()).isEqualTo("note 1");
     assertThat(web.rest()).isEmpty();
@@ -191,7 +199,7 @@ class RealClusterIT {
     awaitLog(followed, "user event note is a duplicate");
     nodes.get(1).event("note", "3");
     String note = web.next();
-    // The agent was alone for a moment and reported it.
+    // Skip the member events from the moment in which the restarted Serf agent was alone.
     while (!note.startsWith("note")) {
       note = web.next();
     }

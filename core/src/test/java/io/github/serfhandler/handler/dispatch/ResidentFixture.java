@@ -28,7 +28,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** The parts of the command {@code agent}, in the test's process. Thread-safe. */
+/**
+ * Runs the components of the {@code agent} command in the test's process. Thread-safe.
+ */
 final class ResidentFixture implements AutoCloseable {
   private static final FollowSettings FOLLOW_SETTINGS =
       new FollowSettings(
@@ -48,7 +50,9 @@ final class ResidentFixture implements AutoCloseable {
   private Thread thread;
   private volatile Supplier<List<Problem>> problems = List::of;
 
-  /** Starts to follow the agent. */
+  /**
+   * Connects to the Serf agent and starts polling it.
+   */
   ResidentFixture(
       InetSocketAddress agent, Path conf, HandlerLimits settings, SerfHandlerProxy proxy) {
     SerfClient client =
@@ -94,7 +98,9 @@ final class ResidentFixture implements AutoCloseable {
     return started;
   }
 
-  /** Returns what the handlers report as wrong. */
+  /**
+   * Returns the problems that the handlers report.
+   */
   List<Problem> problems() {
     return problems.get();
   }

@@ -56,7 +56,9 @@ class CatalogDataTest {
     assertThat(isKept("db")).isTrue();
   }
 
-  /** Only nodes whose registrations do not say it have to be asked. */
+  /**
+   * Only nodes whose registrations contain no reason have to be queried.
+   */
   @Test
   void showsTheReasonOfARegistration() {
     Catalog members =

@@ -36,7 +36,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the commands of Serf behind Consul's API with a scripted agent. */
+/**
+ * Tests the Consul API endpoints that map to Serf commands, using a scripted Serf agent.
+ */
 class ClusterEndpointsTest {
   private final HttpClient client = HttpClient.newHttpClient();
   private final FakeAgent agent =
@@ -110,7 +112,7 @@ class ClusterEndpointsTest {
     HttpResponse<String> all = send("GET", "/v1/event/list", "").join();
     assertThat(JsonValue.parse(all.body()).asArray().elements()).hasSize(3).last().isEqualTo(event);
     UUID id = UUID.fromString(event.required("ID").asText());
-    // As the Go client makes an index of an ID.
+    // Consul's Go client derives the index from the event ID in this way.
     assertThat(index(all)).isEqualTo(id.getMostSignificantBits() ^ id.getLeastSignificantBits());
     assertThat(index(waiting.join())).isNotEqualTo(index(before));
     assertThat(list("/v1/event/list?name=none").size()).isZero();

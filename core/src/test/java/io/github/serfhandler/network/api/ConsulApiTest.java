@@ -142,7 +142,7 @@ class ConsulApiTest {
     metadata.addListener(this::show);
     api.addTo(server);
     server.start();
-    // Until the keys have been read, each question for one gets 500.
+    // Until the keys have been read, every request for a key gets status 500.
     await().until(() -> get("/v1/kv/none").statusCode() == 404);
   }
 
@@ -202,7 +202,7 @@ class ConsulApiTest {
         }
       }
       assertThat(get("/v1/catalog/services").statusCode()).isEqualTo(200);
-      // The first one got an answer early, so that others could wait.
+      // The first blocking query was completed early to make room for others.
       byte[] answer = waiting.get(0).getInputStream().readAllBytes();
       assertThat(new String(answer, UTF_8))
           .startsWith("HTTP/1.1 200")
@@ -215,7 +215,9 @@ class ConsulApiTest {
     }
   }
 
-  /** The follower may read the members while a changed setting closes the API. */
+  /**
+   * {@code MembershipPoller} may deliver a snapshot while a settings change closes the API.
+   */
   @Test
   void ignoresASnapshotThatComesWhileItCloses() {
     api.close();
@@ -223,7 +225,9 @@ class ConsulApiTest {
     assertThat(server.waiting()).isZero();
   }
 
-  /** Adds what is published to the catalog, as discovery does. */
+  /**
+   * Adds the published metadata to the catalog, as discovery does.
+   */
   private synchronized void show(PublishedMetadata published) {
     registered.use(published);
     offer(latest);
@@ -243,7 +247,9 @@ class ConsulApiTest {
     }
   }
 
-  /** Sets a snapshot and waits until the answers contain it. */
+  /**
+   * Offers a snapshot and waits until the API's responses reflect it.
+   */
   private void show(Snapshot snapshot) throws Exception {
     offer(snapshot);
     int members = snapshot.catalog().members().size();
@@ -298,7 +304,9 @@ class ConsulApiTest {
     assertThat(json(path)).isEqualTo(JsonValue.parse(expected.replace('\'', '"')));
   }
 
-  /** With the fields that clients of Java and Go require. */
+  /**
+   * The response must have the JSON fields that the Java and Go clients require.
+   */
   @Test
   void describesThisNode() throws Exception {
     show(
@@ -428,7 +436,9 @@ class ConsulApiTest {
     return new Check(id, "", "ttl", status, "", "", false);
   }
 
-  /** Shows nodes whose first services have these listings, and waits for it. */
+  /**
+   * Offers a snapshot in which the first service of each node has the given listing, and waits until the API reflects it.
+   */
   private void showListed(List<Member> members, Listing... listings) throws Exception {
     Catalog tags = Catalog.of(members);
     List<Node> nodes = new ArrayList<>();
@@ -710,7 +720,9 @@ class ConsulApiTest {
     assertThat(agent.requests("query")).hasSize(2);
   }
 
-  /** As a client that asks every few seconds does. */
+  /**
+   * Simulates a client that polls every few seconds.
+   */
   @Test
   void asksAgainForAReasonWhileTheAnswerStaysTheSame() throws Exception {
     agent.on(
@@ -725,12 +737,15 @@ class ConsulApiTest {
     show(snapshot(TEST1, down));
     JsonValue unused = json("/v1/health/checks/web");
     asked.acquire();
-    show(snapshot(TEST1, down, TEST3)); // Now the API has seen that there was no answer.
+    // By this point the API has seen that the node did not respond.
+    show(snapshot(TEST1, down, TEST3));
     unused = json("/v1/health/checks/web");
-    DownReasons none = reasons.reasons(Catalog.EMPTY); // As if the pause were over.
+    // This has the same effect as the end of the retry delay.
+    DownReasons none = reasons.reasons(Catalog.EMPTY);
     assertThat(none.byNode()).isEmpty();
     unused = json("/v1/health/checks/web");
-    await().until(() -> agent.requests("query").size() == 4); // A silent node is asked twice.
+    // A node that does not respond is queried twice.
+    await().until(() -> agent.requests("query").size() == 4);
   }
 
   private void answerReasons(String answer) {
@@ -745,7 +760,9 @@ class ConsulApiTest {
         });
   }
 
-  /** Waits for the next reason of the instance that is down. */
+  /**
+   * Checks that the down instance's output begins with {@code start}, then waits for the next output and returns it.
+   */
   private String outputAfter(String start) throws Exception {
     String path = "/v1/health/checks/web";
     HttpResponse<String> first = get(path);
@@ -886,7 +903,7 @@ class ConsulApiTest {
   }
 
   @Test
-  @SuppressWarnings("try") // The lock is only held.
+  @SuppressWarnings("try") // The lock is held but never referenced.
   void answersOtherRequestsWhileValuesAreRead() throws Exception {
     show(snapshot(TEST1));
     publish("limits", 1, "{'rate':5}");
@@ -896,7 +913,8 @@ class ConsulApiTest {
     try (FileLock unused =
         FileLock.tryAcquire(FileChannel.open(own.resolve("config.lock"), StandardOpenOption.WRITE))
             .orElseThrow()) {
-      Files.writeString(own.resolve("config/shop/limits.record"), "damaged"); // Waits for the lock.
+      // Reading a damaged history file waits for the lock.
+      Files.writeString(own.resolve("config/shop/limits.record"), "damaged");
       for (int i = 0; i < 20; i++) {
         String path = i % 2 == 0 ? "/v1/kv/shop/?recurse" : "/v1/kv/shop/limits";
         reading.add(client.sendAsync(request(path), BodyHandlers.ofString()));
@@ -908,7 +926,9 @@ class ConsulApiTest {
     reading.forEach(CompletableFuture::join);
   }
 
-  /** Programs that read the API have to try a version, too, and not to restart at its end. */
+  /**
+   * Programs that read the API must also see a staged version, and must not restart when that version is published.
+   */
   @Test
   void showsAVersionThatThisNodeTries() throws Exception {
     show(snapshot(TEST1));
@@ -928,7 +948,9 @@ class ConsulApiTest {
     assertThat(index(get("/v1/kv/shop/limits"))).isEqualTo(index);
   }
 
-  /** Clients take a 404 for a deleted key. */
+  /**
+   * Clients interpret a 404 as a deleted key.
+   */
   @Test
   void servesTheConfigurationWhileTheSerfAgentIsAwaySinceTheStart() throws Exception {
     stop();
@@ -947,13 +969,13 @@ class ConsulApiTest {
     Member self = member("test1", "10.0.0.1", ALIVE, "products=shop", "svc=shop/db:5432");
     show(snapshot(self, TEST2));
     assertReadsShopOnly();
-    show(snapshot(member("test1", "10.0.0.1", ALIVE))); // Its tags are lost for a moment.
+    show(snapshot(member("test1", "10.0.0.1", ALIVE))); // The node has briefly lost its tags.
     assertReadsShopOnly();
 
     api.close();
     server.close();
     reasons.close();
-    open(false, true); // The Serf agent does not answer yet.
+    open(false, true); // The Serf agent does not respond yet.
     assertReadsShopOnly();
   }
 
@@ -1029,7 +1051,9 @@ class ConsulApiTest {
     assertThat(after.body()).isEqualTo("{\"db\":[],\"web\":[]}");
   }
 
-  /** Each instance has its own tags; those of a key that does not fit its content are ignored. */
+  /**
+   * Each instance has its own tags. A metadata key whose name does not match its content is ignored.
+   */
   @Test
   void findsThePrimary() throws Exception {
     Key key = NodeMetadata.key("shop", "test2", "web");

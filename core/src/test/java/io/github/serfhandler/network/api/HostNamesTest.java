@@ -18,7 +18,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Lookups of one user hang, while other users need theirs. */
+/**
+ * Tests that hanging host name lookups of one user do not block the lookups of other users.
+ */
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class HostNamesTest {
   private static final Owner ALICE = new Owner(false, "alice");

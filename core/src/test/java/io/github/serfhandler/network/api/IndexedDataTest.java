@@ -83,7 +83,9 @@ class IndexedDataTest {
     assertThat(await("web", 5000, Duration.ofMillis(1)).join().index()).isEqualTo(1001);
   }
 
-  /** The clock was ahead when the process before this one started, and is right again. */
+  /**
+   * The clock was ahead when the previous process started, and has since been corrected.
+   */
   @Test
   void answersSoonWhenTheIndexIsFromAnotherProcess() {
     IndexedData<String> before = new IndexedData<>("old", 9_000_000, Runnable::run);

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * One client's odd requests must not change what others get, for example by an answer in a cache.
+ * Checks that one client's unusual requests do not change the responses to other clients, for example through a cache.
  */
 class OddRequestsTest {
   private static final List<String> PATHS =
@@ -61,7 +61,9 @@ class OddRequestsTest {
           "/v1/kv/shop/limits",
           "/v1/status/leader");
 
-  /** What programs send. */
+  /**
+   * Query strings that ordinary clients send.
+   */
   private static final List<String> USUAL =
       List.of(
           "",

@@ -68,7 +68,7 @@ class OpenAccessTest {
     services.registrar().register(service("web", 80), WEB);
     services.registrar().register(service("old", 81), Owner.ANYBODY);
 
-    // After a restart, too.
+    // Ownership also survives a restart.
     LocalServices next = new LocalServices(Clock.systemUTC());
     next.open(store, folder);
     for (LocalServices known : List.of(services, next)) {

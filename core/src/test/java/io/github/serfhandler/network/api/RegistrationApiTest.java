@@ -115,7 +115,9 @@ class RegistrationApiTest {
     api.close();
   }
 
-  /** Starts again, so that only those who have the token can send requests. */
+  /**
+   * Restarts the server so that every request requires the token.
+   */
   private void demandToken() throws IOException {
     server.close();
     token = Optional.of("secret");
@@ -248,10 +250,12 @@ class RegistrationApiTest {
     assertThat(only()).hasToString("db:10.9.0.1:80");
   }
 
-  /** As after the failover of a database. Only the token allows an address of another machine. */
+  /**
+   * A host name moves after a database failover, for example. Registering an address of another machine requires the token.
+   */
   @Test
   void followsAHostNameThatMoves() throws Exception {
-    // Not over HTTP: the server would follow the name, too, at the same time.
+    // Register directly instead of over HTTP, because the server would resolve the name concurrently.
     LocalService service =
         RegistrationBody.of("{\"Name\":\"db\",\"Port\":80,\"Address\":\"db.lan\"}".getBytes(UTF_8))
             .service("", ADDRESS);
@@ -322,7 +326,9 @@ class RegistrationApiTest {
     assertThat(services.services()).isEmpty();
   }
 
-  /** Scripts that clean up take the IDs from the catalog, which are unique in the cluster. */
+  /**
+   * Cleanup scripts use the IDs from the catalog, which are unique in the cluster.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {"a", "test1:web:80", "test1:shop-web:80", "test1:web:81:10.9.0.1", "test1:db:82"})
@@ -385,7 +391,7 @@ class RegistrationApiTest {
 
   @Test
   void reportsOnceWhatHasNoEffect() throws Exception {
-    for (int i = 0; i < 2; i++) { // Many register again every few seconds.
+    for (int i = 0; i < 2; i++) { // Many clients re-register every few seconds.
       put("service/register", "{'Name':'web','Port':80,'Prot':81}");
       put("check/register", "{'Name':'web','TTL':'15s','Notse':''}");
     }
@@ -397,7 +403,9 @@ class RegistrationApiTest {
             "WARNING the registration of \"db\" has unknown members, which have no effect: Prot");
   }
 
-  /** PHP and Lua write an empty object as a list, templates leave an empty text. */
+  /**
+   * PHP and Lua write an empty object as an array, and templates produce empty strings.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -446,7 +454,9 @@ class RegistrationApiTest {
     }
   }
 
-  /** Ansible and Nomad register again what does not come back as it was sent. */
+  /**
+   * Ansible and Nomad re-register a service if the API does not return it exactly as it was sent.
+   */
   @Test
   void returnsWhatWasSent() throws Exception {
     String sent =
@@ -628,7 +638,9 @@ class RegistrationApiTest {
     assertThat(only().id()).isEqualTo("replica");
   }
 
-  /** A deployment gives the application another port, and ends the maintenance afterwards. */
+  /**
+   * A deployment moves the application to another port and ends maintenance mode afterwards.
+   */
   @Test
   void keepsTheMaintenanceOfAServiceThatMoves() throws Exception {
     put("service/register", "{'Name':'web','Port':80}");
@@ -639,7 +651,9 @@ class RegistrationApiTest {
     assertThat(services.services().get(0).drained()).isFalse();
   }
 
-  /** The application knows nothing of the settings, and asks for what it has registered. */
+  /**
+   * The application does not know about the settings file, and requests the service by the ID that it registered.
+   */
   @Test
   void findsAServiceThatTheSettingsName() throws Exception {
     demandToken();
@@ -671,7 +685,9 @@ class RegistrationApiTest {
     assertThat(services.services().get(0).drained()).isFalse();
   }
 
-  /** The node {@code test1} belongs to shop, and runs a database that the settings name. */
+  /**
+   * The node {@code test1} belongs to shop and runs a database that is defined in the settings file.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -716,7 +732,8 @@ class RegistrationApiTest {
         List.of(LocalService.configured("shop", "db", 5432, null, List.of(), Map.of(), List.of())));
     assertThat(services.services()).extracting(ServiceState::drained).containsExactly(true, false);
     services.configure(List.of());
-    put("service/register", "{'Name':'new','Port':81}"); // Another application, or a container.
+    // Another application or a container registers a service.
+    put("service/register", "{'Name':'new','Port':81}");
     assertThat(services.services()).extracting(ServiceState::drained).containsExactly(true, true);
     put("maintenance?enable=false", "");
     assertThat(services.services()).extracting(ServiceState::drained).containsExactly(false, false);
@@ -724,7 +741,9 @@ class RegistrationApiTest {
     assertThat(send("PUT", "/v1/agent/maintenance?enable=false", "").statusCode()).isEqualTo(403);
   }
 
-  /** Else a local user could take away what the Serf agent announces. */
+  /**
+   * Otherwise a local user could take a service out of rotation that the Serf agent's tags announce.
+   */
   @Test
   void doesNotDrainWhatTheTagsAnnounce() throws Exception {
     ServiceTags tags = new ServiceTags(Map.of("products", "shop", "svc", "shop/db:5432"));

@@ -235,7 +235,9 @@ class DnsResponseTest {
             "v6.node.serf. 2001:db8:0:0:0:0:0:6");
   }
 
-  /** If a database works on neither of two nodes, both are shown. */
+  /**
+   * If a database is unhealthy on both of its nodes, DNS fails open and includes both instances.
+   */
   @Test
   void twoNodesWithOneVirtualAddressHaveOneRecord() throws IOException {
     String service = "svc=shop/db:10.9.0.1:5432";
@@ -246,7 +248,9 @@ class DnsResponseTest {
         .containsExactly("1 25600 5432 0a090001.addr.serf.");
   }
 
-  /** Clients that only ask for addresses know no weights. */
+  /**
+   * Clients that query only address records do not see weights.
+   */
   @Test
   void anInstanceWithoutLoadHasAnAddressOnlyIfAllAreWithout() throws IOException {
     Member standby =
@@ -340,7 +344,7 @@ class DnsResponseTest {
     assertThat(response.getSection(Section.ANSWER)).isEmpty();
     SOARecord soa = (SOARecord) response.getSection(Section.AUTHORITY).get(0);
     assertThat(Name.fromString(name + ".").subdomain(soa.getName())).isTrue();
-    // A tag may only be on its way from one instance to another.
+    // A tag may be missing only briefly while it moves from one instance to another.
     int seconds = name.matches("[^.]+\\.[^.]+\\..*service\\..*") ? 1 : 5;
     assertThat(soa.getMinimum()).isEqualTo(seconds);
     assertThat(soa.getTTL()).isEqualTo(seconds);
@@ -527,7 +531,9 @@ class DnsResponseTest {
     assertThat(data(response, Section.ANSWER)).containsExactly("1 25600 1 0a000001.addr.serf.");
   }
 
-  /** Returns a message with another length and up to five wrong bytes. */
+  /**
+   * Returns a copy of the message with a random length and up to five corrupted bytes.
+   */
   static byte[] damaged(byte[] message, Random random) {
     byte[] damaged = Arrays.copyOf(message, random.nextInt(message.length + 20));
     for (int i = random.nextInt(6); i > 0 && damaged.length > 0; i--) {

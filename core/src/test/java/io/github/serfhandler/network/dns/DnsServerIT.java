@@ -84,7 +84,7 @@ class DnsServerIT {
   }
 
   /**
-   * Starts a member whose service {@code shop/web} answers HTTP requests with the member's name.
+   * Starts a member whose service {@code shop/web} responds to HTTP requests with the member's name.
    */
   private Member instance(String name) throws IOException {
     HttpServer http = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
@@ -124,7 +124,7 @@ class DnsServerIT {
     assertThat(dig("test7.node.serf"))
         .contains("status: NOERROR", "flags: qr aa rd;", "10.1.0.8")
         .doesNotContain("WARNING: Message", "malformed", "extra bytes");
-    // dig retries over TCP if the answer is truncated.
+    // dig retries over TCP if the response is truncated.
     assertThat(dig("web.service.shop.serf")).contains("ANSWER: 200", "(TCP)");
     assertThat(dig("+ignore", "+noedns", "web.service.shop.serf")).contains("qr aa tc rd");
     assertThat(dig("+short", "-x", "10.1.0.8")).isEqualTo("test7.node.serf.\n");
@@ -242,7 +242,7 @@ class DnsServerIT {
   private static boolean isClosed(Socket socket) {
     try {
       return socket.getInputStream().read() < 0;
-    } catch (IOException e) { // The server has not read everything.
+    } catch (IOException e) { // The server closed the connection with unread data.
       return true;
     }
   }
@@ -251,7 +251,7 @@ class DnsServerIT {
   void answersAllQueriesOfAConnectionThatReadsSlowly() throws Exception {
     show(DnsResponseTest.snapshot(DnsResponseTest.nodes(1000)));
     try (Socket slow = connect()) {
-      ask(slow, 500); // 8 MB of answers, more than the socket buffers can hold.
+      ask(slow, 500); // The responses total 8 MB, more than the socket buffers can hold.
       try (Socket other = connect()) {
         ask(other, 1);
         assertThat(readAnswer(other)).isEqualTo(1000);

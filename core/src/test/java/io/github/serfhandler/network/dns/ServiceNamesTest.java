@@ -24,7 +24,9 @@ class ServiceNamesTest {
   /** The records of each instance, by its number. */
   private final Map<Integer, List<DnsZone.Data>> records = new TreeMap<>();
 
-  /** The services whose records were made. */
+  /**
+   * The services for which records were built.
+   */
   private final List<String> made = new ArrayList<>();
 
   private Entry entry(int number, String... tags) throws UnknownHostException {
@@ -73,12 +75,13 @@ class ServiceNamesTest {
     "a b.db,          3",
     "é.db,            3",
     "_sip._udp.db,    2",
-    "eu.db,           5", // The service, not the tag.
+    // "eu.db" matches the service of that name, not the tag eu of the service db.
+    "eu.db,           5",
     "north.eu.db,     5",
     "eu.north.db,     2",
     "_db._tcp,        1 2 3 4 6",
     "_db._primary,    1",
-    "_db._udp,        1", // An instance has this tag.
+    "_db._udp,        1", // "_db._udp" matches only the instance that has the tag udp.
     "_plain._udp,     7",
     "_eu.db._north,   5",
     "primary.plain,   ",

@@ -207,7 +207,8 @@ class MetricsTest {
     assertThat(file)
         .content()
         .contains("serf_handler_agent_up 0.0", "serf_handler_resident_memory_bytes ")
-        .doesNotContain("\nprocess_"); // node_exporter has these itself, and would fail.
+        // node_exporter exports the process_ metrics itself and would fail on duplicates.
+        .doesNotContain("\nprocess_");
     pass(SELF);
     writer.update();
     assertThat(file).content().contains("serf_handler_agent_up 0.0");

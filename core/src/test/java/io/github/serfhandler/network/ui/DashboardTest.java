@@ -144,7 +144,9 @@ class DashboardTest {
     return client.send(request.build(), BodyHandlers.ofByteArray());
   }
 
-  /** Returns the state after an index, once there is a newer one. */
+  /**
+   * Waits for a dashboard state that is newer than {@code index} and returns it.
+   */
   private JsonValue state(long index) throws IOException, InterruptedException {
     return json("/ui/data/state?index=" + index);
   }
@@ -166,7 +168,9 @@ class DashboardTest {
     dashboard.show(snapshot);
   }
 
-  /** Returns the state after an index as soon as it has the members. */
+  /**
+   * Waits until the dashboard state contains the nodes, and returns the full state.
+   */
   private JsonValue first() throws IOException, InterruptedException {
     JsonValue state = state(0);
     while (state.member("nodes").isEmpty()) {
@@ -176,7 +180,9 @@ class DashboardTest {
     return state;
   }
 
-  /** Returns what has changed since a state, as soon as a section has. */
+  /**
+   * Waits until the given section changes, and returns all changes since the state {@code before}.
+   */
   private JsonValue after(JsonValue before, String section)
       throws IOException, InterruptedException {
     long known = before.required("index").asLong();
@@ -498,7 +504,9 @@ class DashboardTest {
     assertThat(get("/ui/data/node?name=b", TOKEN).statusCode()).isEqualTo(404);
   }
 
-  /** The agent knows these members, so that queries can be sent to them. */
+  /**
+   * Makes the fake Serf agent list the members a to d and return the given responses to a query.
+   */
   private void answerQueries(String query, Map<String, String> answers) {
     agent.members(
         FakeMember.named("a"), FakeMember.named("b"), FakeMember.named("c"), FakeMember.named("d"));
@@ -539,7 +547,8 @@ class DashboardTest {
                         + ","
                         + db.at(new Place("1A", Place.WAITS)).json().compact()),
             "b", status.formatted(db.at(new Place("0Z", 1)).json().compact()),
-            "c", status.formatted("[\"shop/db\",13,1,4,\"a\",false]"), // An older version.
+            // Node c runs an older release.
+            "c", status.formatted("[\"shop/db\",13,1,4,\"a\",false]"),
             "d", "not JSON"));
     show(
         member("a", ALIVE, WEB),

@@ -104,7 +104,9 @@ class CheckRunnerIT {
     }
   }
 
-  /** Some servers do not close it, although the request asks for that. */
+  /**
+   * Some servers keep the connection open although the request asks them to close it.
+   */
   @Test
   void needsNoEndOfTheConnection() throws Exception {
     CountDownLatch never = new CountDownLatch(1);
@@ -220,7 +222,7 @@ class CheckRunnerIT {
                             + ", which refuses connections; let it listen on 0.0.0.0"));
           }
         }
-        // An address of another machine, as behind NAT, or another port.
+        // The check passes if the announced address belongs to another machine, as behind NAT, or has another port.
         announced = new InetSocketAddress(InetAddress.getByName("192.0.2.1"), port);
         assertThat(run(CheckKind.TCP, "127.0.0.1:" + port).output()).isEqualTo("connected");
         announced = new InetSocketAddress(other, 1);
@@ -269,13 +271,16 @@ class CheckRunnerIT {
       announced = new InetSocketAddress("127.0.0.2", port);
       assertThat(run(Duration.ofMillis(50), CheckKind.UDP, place).output())
           .startsWith("it works at localhost alone");
-      announced = new InetSocketAddress(local, port); // It has no TCP there.
+      // The service does not listen for TCP on that port.
+      announced = new InetSocketAddress(local, port);
       assertThat(run(Duration.ofMillis(50), CheckKind.UDP, place).status())
           .isEqualTo(HealthStatus.PASSING);
     }
   }
 
-  /** MariaDB blocks a machine that connects again and again without a login. */
+  /**
+   * MariaDB blocks a host that repeatedly connects without logging in.
+   */
   @Test
   void aServerDoesNotSeeThatItsPortIsChecked() throws Exception {
     InetAddress local = InetAddress.getLoopbackAddress();
@@ -353,7 +358,9 @@ class CheckRunnerIT {
         .startsWith("cannot resolve the name of http://no-such-host.invalid/");
   }
 
-  /** With the longest timeouts, so that no hanging check ends before the last result. */
+  /**
+   * The checks use the longest timeout, so that no hanging check ends before the last result arrives.
+   */
   @Test
   void noCheckWaitsForOthersThatHang() throws Exception {
     Duration hour = Duration.ofHours(1);

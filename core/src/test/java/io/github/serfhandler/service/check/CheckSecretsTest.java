@@ -52,7 +52,7 @@ class CheckSecretsTest {
     words.addAll(List.of(arguments.split(" ")));
     words.addAll(List.of("-h", "localhost", "-p", "5432", "/run/db", "--refused"));
     assertThat(hide(CheckKind.RUN, output, words.toArray(String[]::new))).isEqualTo(shown);
-    // The same as a script.
+    // The same arguments are also hidden when they are part of a shell script.
     assertThat(
             hide(CheckKind.RUN, output, "/bin/sh", "-c", String.join(" ", words) + " | grep PONG"))
         .isEqualTo(shown);
@@ -91,7 +91,9 @@ class CheckSecretsTest {
     assertThat(Services.check("id", CheckKind.TCP, "geheim:80")).hasToString("id");
   }
 
-  /** What an application prints about itself, here and for other nodes. */
+  /**
+   * The columns are an application's output, the text shown on this node, and the text sent to other nodes.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -12,7 +12,9 @@ class CheckTrackerTest {
   private static final CheckResult SUCCESS = CheckResult.of(HealthStatus.PASSING, "ok");
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
-  /** Runs each ten seconds. */
+  /**
+   * A check with an interval of ten seconds.
+   */
   private final CheckTracker check =
       new CheckTracker(
           new CheckSpec(
@@ -55,7 +57,9 @@ class CheckTrackerTest {
     assertThat(record(FAILURE, 46)).isEqualTo(HealthStatus.PASSING);
   }
 
-  /** It registers a second before it listens. */
+  /**
+   * An application may register a second before it starts listening.
+   */
   @Test
   void aNewServiceIsInUseAfterItsFirstSuccess() {
     assertThat(record(FAILURE, 0)).isEqualTo(HealthStatus.CRITICAL);
@@ -68,7 +72,9 @@ class CheckTrackerTest {
     assertThat(record(SUCCESS, 51)).isEqualTo(HealthStatus.PASSING);
   }
 
-  /** Then its reason is not that of the version before. */
+  /**
+   * The failure time shows that the failure does not stem from the previous version.
+   */
   @Test
   void aServiceThatFailsAgainFailsSinceItsRestart() {
     assertThat(record(FAILURE, 1)).isEqualTo(HealthStatus.CRITICAL);

@@ -15,7 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class HttpCheckTest {
-  /** Some servers keep the connection open, although the request asks for its end. */
+  /**
+   * Some servers keep the connection open although the request asks them to close it.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = ';',
@@ -62,7 +64,9 @@ class HttpCheckTest {
     assertThatThrownBy(() -> HttpCheck.parse("http://a/\n")).hasMessageContaining("is not a URL");
   }
 
-  /** As programs in Go understand it, so that Consul's definitions may have it. */
+  /**
+   * Go programs interpret a URL without a host in this way, so Consul definitions may use that form.
+   */
   @Test
   void aPortAloneIsOneOfThisMachine() {
     HttpCheck check = new HttpCheck(HttpCheck.parse("http://:81/a"), CheckOptions.Request.GET, 0);
@@ -71,7 +75,9 @@ class HttpCheckTest {
     assertThat(new String(check.request(), ISO_8859_1)).contains("\r\nHost: localhost:81\r\n");
   }
 
-  /** The health page of an application that is not ready may lead to a page that always works. */
+  /**
+   * The health page of an application that is not ready may redirect to a page that always succeeds.
+   */
   @Test
   void followsNoRedirectIfTheRegistrationForbidsIt() {
     String check = "{\"HTTP\": \"http://a/\", \"Interval\": \"1s\"%s}";

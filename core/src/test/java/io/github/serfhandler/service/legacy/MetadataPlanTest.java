@@ -21,11 +21,12 @@ class MetadataPlanTest {
   private static final String[] TAGS = {"", "primary", "replica", "v2"};
 
   /**
-   * Nodes with one instance each, which exchange what they publish. A message arrives at each node
-   * at another time; the newest version of a key counts everywhere.
+   * Simulates nodes with one instance each, which exchange the metadata that they publish. A message reaches each node at a different time, and the newest version of a key wins on every node.
    */
   private static final class Fleet {
-    /** A key with its version and writer, so that all nodes choose the same of two. */
+    /**
+     * A version of a key. The writer breaks ties, so that all nodes choose the same of two equal versions.
+     */
     private record Entry(String key, int version, int writer, Object content) {
       boolean isNewerThan(Entry other) {
         return version != other.version ? version > other.version : writer > other.writer;
@@ -43,7 +44,7 @@ class MetadataPlanTest {
     }
 
     void add() {
-      // It gets the present state when it joins.
+      // A joining node receives the current state.
       copies.add(new TreeMap<>(copies.isEmpty() ? Map.of() : copies.get(0)));
       inbox.add(new ArrayList<>(inbox.isEmpty() ? List.of() : inbox.get(0)));
       registered.add(metadata(TAGS[random.nextInt(TAGS.length)]));
@@ -71,7 +72,9 @@ class MetadataPlanTest {
           : shared(at).map(SharedMetadata::metadata).orElse(InstanceMetadata.NONE);
     }
 
-    /** Lets a node publish what its plan says; returns whether it does. */
+    /**
+     * Makes a node publish what its plan requires, and returns whether it published anything.
+     */
     boolean step(int node, boolean cleans) {
       MetadataPlan.State state =
           new MetadataPlan.State(
@@ -108,7 +111,9 @@ class MetadataPlanTest {
       return true;
     }
 
-    /** Goes on until all is quiet; returns false if that takes too long. */
+    /**
+     * Runs until no node publishes or receives anything. Returns false if that takes too long.
+     */
     boolean settle(boolean cleans) {
       for (int i = 0; i < 1000; i++) {
         boolean isChanged = false;
@@ -150,7 +155,7 @@ class MetadataPlanTest {
   void everyInstanceShowsWhatItRegistered(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 7) int nodes) {
     Fleet fleet = new Fleet(seed);
-    if (fleet.random.nextBoolean()) { // An older version has written something.
+    if (fleet.random.nextBoolean()) { // An older release has already published shared metadata.
       fleet.add();
       fleet.publish(0, "shared", new SharedMetadata(metadata("replica"), false));
     }
@@ -189,7 +194,7 @@ class MetadataPlanTest {
     }
     assertThat(fleet.keys()).isEqualTo(1);
     assertThat(fleet.messages).isEqualTo(1);
-    for (int node = 0; node < 50; node++) { // An update of the application, node by node.
+    for (int node = 0; node < 50; node++) { // The application is upgraded node by node.
       fleet.registered.set(node, metadata("v2"));
       assertThat(fleet.settle(false)).isTrue();
     }

@@ -85,7 +85,9 @@ class CheckTlsIT {
     return "'HTTP': 'https://" + server.place() + "/'";
   }
 
-  /** Runs a registered check as the next process would: after it was saved and read again. */
+  /**
+   * Saves and reloads a registration, as a restart would, and then runs its check.
+   */
   private static CheckResult run(String... fields) throws Exception {
     String body =
         "{'Name': 'web', 'Check': {'Interval': '9s', 'Timeout': '5m', %s}}"

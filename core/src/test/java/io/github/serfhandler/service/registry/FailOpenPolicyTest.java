@@ -91,7 +91,9 @@ class FailOpenPolicyTest {
     return new Member(name, InetAddress.getLoopbackAddress(), 7946, tags, status);
   }
 
-  /** Lets n1 see n2 with a record. */
+  /**
+   * Makes n1 see n2 with the given tags and status, and with a service record.
+   */
   private void peer(Map<String, String> peerTags, MemberStatus status, int detectionSeconds) {
     Catalog catalog = Catalog.of(List.of(member("n2", peerTags, status)));
     Node node = catalog.nodes().get(0);
@@ -105,7 +107,9 @@ class FailOpenPolicyTest {
     peer(peerTags, MemberStatus.ALIVE, 0);
   }
 
-  /** Does what the monitor does: runs the checks that are due, and sets the tags. */
+  /**
+   * Runs the checks that are due and sets the tags, as {@code ServiceMonitor} does.
+   */
   private void step() {
     for (List<CheckTracker> due = services.start(); !due.isEmpty(); due = services.start()) {
       due.forEach(check -> services.finish(check, result));
@@ -121,7 +125,9 @@ class FailOpenPolicyTest {
     }
   }
 
-  /** Lets the check have this status until the instance is announced accordingly. */
+  /**
+   * Makes the check return the given status until the instance is announced accordingly.
+   */
   private void become(HealthStatus status) {
     result = CheckResult.of(status, "");
     for (int i = 0; i < 100 && own().down() != (status == CRITICAL); i++) {
@@ -135,8 +141,7 @@ class FailOpenPolicyTest {
   }
 
   /**
-   * Returns the nodes in rotation once n2 fails too, for a consumer that has no history. The record
-   * and the tags must lead to the same result.
+   * Returns the nodes in rotation once n2 fails too, as seen by a consumer that has no history. The service record and the tags must give the same result.
    */
   private List<String> inRotationWhenAllFail() {
     Catalog catalog =

@@ -29,14 +29,16 @@ class HealthGateTest {
 
   @BeforeEach
   void register() {
-    services.onChange(() -> {}); // As a monitor does.
+    services.onChange(() -> {}); // ServiceMonitor does the same.
     services.adopt(new ServiceTags(Map.of("products", "shop")));
     services
         .registrar()
         .register(web(8080, Services.check("http", CheckKind.HTTP, "http://127.0.0.1:1/")));
   }
 
-  /** Runs the checks that are due after this time; returns how many. */
+  /**
+   * Advances the clock, completes all due checks with the given result, and returns their number.
+   */
   private int run(int seconds, CheckResult result) {
     clock.advance(Duration.ofSeconds(seconds));
     List<CheckTracker> due = services.start();

@@ -71,7 +71,7 @@ class LocalServicesTest {
   private LocalServices open(Path folder) {
     LocalServices opened = create();
     opened.open(new FileStore(clock, notice -> {}), folder);
-    opened.onChange(() -> {}); // As a monitor does.
+    opened.onChange(() -> {}); // ServiceMonitor does the same.
     return opened;
   }
 
@@ -104,7 +104,9 @@ class LocalServicesTest {
     assertThat(services.checks()).singleElement().matches(check -> check.serviceId().equals("b"));
   }
 
-  /** The thread that sets the tags may wait for Serf. */
+  /**
+   * The thread that sets the tags may be blocked on the Serf agent.
+   */
   @Test
   void othersKnowOfAServiceBeforeItIsInTheTags(@TempDir Path folder) {
     try (ToldServices told = new ToldServices(services, folder)) {
@@ -120,12 +122,15 @@ class LocalServicesTest {
     }
   }
 
-  /** Its entry must not pass for one that somebody has set by hand. */
+  /**
+   * A leftover tag entry must not be mistaken for one that a user set manually.
+   */
   @Test
   void aDeregisteredServiceDoesNotReturnWithOldTags(@TempDir Path folder) {
     try (ToldServices told = new ToldServices(services, folder)) {
       services.registrar().register(web(80));
-      assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:80"); // Not set yet.
+      // These tags are planned but not set yet.
+      assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:80");
       assertThat(services.registrar().deregister("web-80")).isTrue();
       boolean unused = services.hasNews();
       assertThat(told.all()).isEmpty();
@@ -139,7 +144,7 @@ class LocalServicesTest {
       assertThat(told.all()).as(ofOldSnapshot.toString()).isEmpty();
 
       services.adopt(removed);
-      services.adopt(announced); // Now somebody has.
+      services.adopt(announced); // This time a user has set the entry manually.
       assertThat(plan(announced)).containsEntry("svc", "shop/web:80");
       assertThat(told.all()).hasSize(1);
     }
@@ -202,7 +207,9 @@ class LocalServicesTest {
     assertThat(plan(EMPTY)).containsEntry("svc", "shop/web").doesNotContainKey("down");
   }
 
-  /** Some applications make a new service ID for each start. */
+  /**
+   * Some applications generate a new service ID at each start.
+   */
   @Test
   void aWorkerWithoutAPortRegistersAgainAfterACrash() {
     services.registrar().register(service("a", "shop", 0, false, ttl("ttl", TTL, Duration.ZERO)));
@@ -223,7 +230,9 @@ class LocalServicesTest {
     services.registrar().register(service("web-1000", "shop", 9999, false));
   }
 
-  /** Otherwise they would need more memory than a small node has. */
+  /**
+   * Without a limit, registrations could need more memory than a small node has.
+   */
   @Test
   @Tag("slow")
   void limitsTheLengthOfAllRegistrations() {
@@ -256,7 +265,9 @@ class LocalServicesTest {
         .doesNotContain(size, size - 1);
   }
 
-  /** As of an application that crashes and returns at another port each time. */
+  /**
+   * An application that keeps crashing and restarts on a different port leaves failed registrations behind.
+   */
   @Test
   @Tag("slow")
   void theOldestFailedServiceGivesWayToANewOne() {
@@ -276,7 +287,9 @@ class LocalServicesTest {
         .hasMessageContaining("1000 services");
   }
 
-  /** As of previews that were drained before they were removed. */
+  /**
+   * For example, preview environments are drained before they are removed.
+   */
   @Test
   void forgetsDrainsOfServicesThatHaveEnded() {
     services.adopt(EMPTY);
@@ -309,7 +322,7 @@ class LocalServicesTest {
     services.configure(List.of(service("settings", "", 8080, true, http(2))));
     services.adopt(EMPTY);
     assertThat(only().service().configured()).isTrue();
-    // An application that also registers itself must still start, and report.
+    // An application that also registers itself must still be able to start and send TTL updates.
     services
         .registrar()
         .register(service("api", "shop", 8080, false, ttl("report", TTL, Duration.ZERO)));
@@ -324,7 +337,9 @@ class LocalServicesTest {
     assertThat(services.services()).hasSize(2);
   }
 
-  /** A container crashes, and the next one has another address. Its check has the same ID. */
+  /**
+   * A container crashes, and its replacement has a different address but the same check ID.
+   */
   @Test
   void aReportIsThatOfTheNewestInstanceWithTheCheck() {
     services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
@@ -351,7 +366,9 @@ class LocalServicesTest {
         .containsExactly(CRITICAL, PASSING, PASSING);
   }
 
-  /** As by Ansible, which registers a service and its check one after the other. */
+  /**
+   * Ansible, for example, registers a service and its check in separate requests.
+   */
   @Test
   void aServiceThatRegistersAgainKeepsItsSeparateChecks(@TempDir Path folder) {
     LocalServices first = open(folder);
@@ -384,7 +401,9 @@ class LocalServicesTest {
     assertThat(plan(EMPTY)).containsEntry("down", "shop/web:8080");
   }
 
-  /** The tag is about the check that the service had before. */
+  /**
+   * The {@code down} tag reflects the check that the service already had, not the added one.
+   */
   @Test
   void anotherCheckOfAServiceThatFailsHasNotFailedYet() {
     services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
@@ -447,7 +466,9 @@ class LocalServicesTest {
     assertThat(only().status()).isEqualTo(PASSING);
   }
 
-  /** Without a token, every local user can register it. */
+  /**
+   * Without a token, any local user can register a node check.
+   */
   @Test
   void aCheckOfTheNodeWithoutATokenCountsForSuchServicesOnly() {
     services.adopt(EMPTY);
@@ -471,7 +492,7 @@ class LocalServicesTest {
       assertThat(node.next(other)).isEqualTo(other);
       DrainRequest undrain = new DrainRequest("web", /* inUse= */ true, "", /* mustExist= */ true);
       assertThat(node.drainer().apply(undrain).service()).isEqualTo("shop/web");
-      // It registers with another ID and address.
+      // The application registers again with a different ID and port.
       node.registrar().register(service("api2", "", 82, false));
       assertThat(node.next(other).all())
           .containsEntry("svc", "shop/web:80,shop/web:81,shop/web:82");
@@ -508,7 +529,9 @@ class LocalServicesTest {
     assertThat(resident.services().get(0).reason()).endsWith("Z: new disk");
   }
 
-  /** Without a token, every local user could send the clients of the fleet elsewhere. */
+  /**
+   * Otherwise any local user without a token could redirect the cluster's clients to another host.
+   */
   @Test
   void showsOthersOnlyTheAddressesOfTheServiceItself() {
     LocalService service =
@@ -522,7 +545,9 @@ class LocalServicesTest {
         .containsOnlyKeys("a", "b");
   }
 
-  /** It reads what it knows, and gets a check that is nearly the same for the rest. */
+  /**
+   * An earlier release reads the JSON fields that it knows, and finds the closest equivalent for checks that it does not support.
+   */
   @Test
   void anEarlierVersionFindsAllRegistrations(@TempDir Path folder) throws Exception {
     LocalServices node = open(folder);
@@ -557,7 +582,9 @@ class LocalServicesTest {
             });
   }
 
-  /** 4ed53701 would drop the service, and 5235e92d all of them. */
+  /**
+   * With an unknown check type, commit 4ed53701 would drop the service, and 5235e92d would drop all services.
+   */
   @Test
   void aKindOfCheckThatAVersionDoesNotKnowCostsNoService(@TempDir Path folder) throws Exception {
     LocalService service =
@@ -578,7 +605,9 @@ class LocalServicesTest {
         .containsExactly(CheckKind.TCP);
   }
 
-  /** It would reject the whole file. */
+  /**
+   * An earlier release would reject the whole file because of one such URL.
+   */
   @Test
   void anEarlierVersionFindsNoUrlThatItRejects(@TempDir Path folder) throws Exception {
     LocalService service =
@@ -698,7 +727,9 @@ class LocalServicesTest {
         .hasMessageContaining("does not have associated TTL");
   }
 
-  /** As of a virtual machine that moves to another host, with all its programs. */
+  /**
+   * For example, a virtual machine is paused with all its programs while it migrates to another host.
+   */
   @Test
   void aPauseOfTheMachineIsNoMissingReport() {
     services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ofMinutes(1))));
@@ -720,7 +751,9 @@ class LocalServicesTest {
     assertThat(services.services()).hasSize(1);
   }
 
-  /** A slow start takes longer than a short TTL. */
+  /**
+   * A slow startup can take longer than a short TTL.
+   */
   @Test
   void awaitsReportsOnlyWhenTheyCanArrive(@TempDir Path folder) {
     LocalServices first = open(folder);
@@ -779,7 +812,9 @@ class LocalServicesTest {
         .containsExactly("", "not announced: no space is left in the tags of this node");
   }
 
-  /** A crashed application leaves its registration, and has another port after its restart. */
+  /**
+   * A crashed application leaves its registration behind and restarts on a different port.
+   */
   @Test
   void aWorkingServiceReplacesFailedOnesIfThereIsNoSpace() {
     ServiceTags tags = EMPTY;
@@ -807,7 +842,9 @@ class LocalServicesTest {
     assertThat(services.next(moved).entries("svc")).containsExactly("shop/web:90");
   }
 
-  /** Otherwise a service would vanish with its checks. */
+  /**
+   * Otherwise a service that Serf's tags announce would disappear when its checks are removed from the settings.
+   */
   @Test
   void keepsAServiceOfOthersThatTheSettingsNameNoMore() {
     ServiceTags present = EMPTY.with("svc", "shop/web:80");
@@ -827,7 +864,9 @@ class LocalServicesTest {
         .isEqualTo(Map.of("products", "shop:crm:billing", "svc", "shop/web:80,billing/web:90"));
   }
 
-  /** For example after a product was renamed in the settings. */
+  /**
+   * This happens, for example, after a product is renamed in the settings.
+   */
   @Test
   void aProductWithoutServicesLeavesTheTagsWhenTheSettingsAreReadAgain() {
     ServiceTags empty = new ServiceTags(Map.of());
@@ -856,7 +895,9 @@ class LocalServicesTest {
     return LocalService.configured("", "web", port, null, List.of(), Map.of(), List.of());
   }
 
-  /** Also if serf-handler was restarted, and not reloaded, for the new settings. */
+  /**
+   * The drain must move with the service whether the new settings are applied by a reload or by a restart.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void theDrainOfAPortFollowsAServiceOfTheSettings(boolean isRestarted, @TempDir Path folder) {
@@ -875,7 +916,9 @@ class LocalServicesTest {
         .isEqualTo("disk");
   }
 
-  /** A sidecar registers beside its service, and must not get requests while that fails. */
+  /**
+   * A sidecar registers alongside its service, and must not receive requests while that service is unhealthy.
+   */
   @Test
   void anAliasFollowsTheServiceThatItNames(@TempDir Path folder) {
     LocalServices node = open(folder);
@@ -901,7 +944,9 @@ class LocalServicesTest {
     assertThat(aliasOf(node)).isEqualTo("PASSING ");
   }
 
-  /** Each deployment drains the service, which is no failure of its sidecar either. */
+  /**
+   * Each deployment drains the service, and a drain does not count as a failure of its sidecar either.
+   */
   @Test
   void anAliasReturnsAtOnceAfterEachOfManyDeployments(@TempDir Path folder) {
     LocalServices node = open(folder);
@@ -918,11 +963,14 @@ class LocalServicesTest {
     }
   }
 
-  /** Lets aliases follow their services, and returns the tags as the monitor sets them. */
+  /**
+   * Advances the clock, updates the alias checks, and returns the tags that {@code ServiceMonitor} would set.
+   */
   private Map<String, String> tagsAfter(LocalServices node, Duration time) {
     clock.advance(time);
     assertThat(node.start()).isEmpty();
-    assertThat(node.start()).isEmpty(); // An alias can follow an alias.
+    // Two rounds are needed, because an alias can refer to another alias.
+    assertThat(node.start()).isEmpty();
     return node.plan(EMPTY).tags().all();
   }
 
@@ -932,7 +980,9 @@ class LocalServicesTest {
     return state.status() + " " + state.reason();
   }
 
-  /** Else none of them would ever work. */
+  /**
+   * Otherwise services whose aliases form a cycle would never become healthy.
+   */
   @Test
   void aliasesOfEachOtherFollowTheOtherChecks() {
     String json = "{'ID': '%s', 'Name': '%s', 'Port': 80, 'Checks': [{'AliasService': '%s'}%s]}";
@@ -946,7 +996,9 @@ class LocalServicesTest {
     assertThat(services.services()).extracting(ServiceState::status).containsOnly(PASSING);
   }
 
-  /** Consul's manual shows an alias as a check of the node. */
+  /**
+   * Consul's manual shows an alias as a node check.
+   */
   @Test
   void theNodeCanFollowAService() {
     services.registrar().register(web(80, ttl("ttl", TTL, Duration.ZERO)));
@@ -961,7 +1013,9 @@ class LocalServicesTest {
     }
   }
 
-  /** Else a local user could bring back what the operator has drained. */
+  /**
+   * Otherwise a local user could return a service to rotation that the operator has drained.
+   */
   @Test
   void doesNotMoveTheDrainOfAServiceThatOthersAnnounce() {
     services.adopt(EMPTY.with("products", "shop").with("svc", "shop/web:80"));
@@ -971,7 +1025,9 @@ class LocalServicesTest {
     assertThat(services.drainedWithoutChecks()).containsOnlyKeys("shop/web:80");
   }
 
-  /** Otherwise the application fails its checks, and still gets requests, without a word. */
+  /**
+   * Otherwise the application would fail its checks and still receive requests, with no warning.
+   */
   @Test
   void namesChecksThatTheSettingsReplaceByNone() {
     services.adopt(EMPTY.with("products", "shop"));
@@ -984,7 +1040,9 @@ class LocalServicesTest {
     assertThat(services.withoutTheirChecks()).isEmpty();
   }
 
-  /** The status file would name them for ever, and {@code tags remove} reject them. */
+  /**
+   * Otherwise the status file would list the old services forever, and {@code tags remove} would refuse to remove them.
+   */
   @Test
   void isNotIdleWhileTheStatusFileNamesOldServices(@TempDir Path folder) throws Exception {
     assertThat(open(folder).isIdle()).isTrue();
@@ -1039,7 +1097,9 @@ class LocalServicesTest {
     assertThat(second.services()).extracting(ServiceState::since).isEqualTo(times);
   }
 
-  /** Saves what a process knows, and returns the next one, which has read these tags. */
+  /**
+   * Simulates a restart: saves the state of {@code first} and returns a new instance that has read the given tags.
+   */
   private LocalServices restarted(LocalServices first, ServiceTags tags, Path folder)
       throws IOException {
     return restarted(first, tags, folder, Duration.ZERO);
@@ -1105,7 +1165,9 @@ class LocalServicesTest {
     assertThat(second.next(failed).inUse()).hasSize(2);
   }
 
-  /** The check may have been corrected meanwhile, but it has to run to show that. */
+  /**
+   * The cause may have been fixed in the meantime, but only a new run of the check can show that.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aFailedCheckOfTheNodeCountsUntilItHasRunAgain(boolean canRun, @TempDir Path folder)
@@ -1124,7 +1186,9 @@ class LocalServicesTest {
     assertThat(second.next(failed).inUse()).hasSize(canRun ? 1 : 0);
   }
 
-  /** It would be deregistered in the end, or stay out of use after the node's check is removed. */
+  /**
+   * Otherwise the service would eventually be deregistered, or stay out of rotation after the node check is removed.
+   */
   @Test
   void aFailureOfTheNodeIsNoneOfItsServicesAfterARestart(@TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
@@ -1155,7 +1219,9 @@ class LocalServicesTest {
     assertThat(second.checks()).extracting(CheckState::status).containsExactly(next, PENDING);
   }
 
-  /** The disk was full, or the process was killed before it wrote. */
+  /**
+   * The file can be stale if the disk was full or the process was killed before it could write.
+   */
   @Test
   void anOldSuccessInTheFileBringsNoFailedServiceBack(@TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
@@ -1165,7 +1231,9 @@ class LocalServicesTest {
     assertThat(restarted(first, failed, folder).next(failed).inUse()).isEmpty();
   }
 
-  /** Serf may have kept the tags, but nobody knows whether the service has started again. */
+  /**
+   * After a reboot, Serf may still have the old tags, but it is unknown whether the service has started again.
+   */
   @Test
   void awaitsTheFirstResultAfterAStartOfTheMachine(@TempDir Path folder) throws Exception {
     LocalServices first = open(folder);
@@ -1184,7 +1252,9 @@ class LocalServicesTest {
     }
   }
 
-  /** The status of the registration was true only at that time. */
+  /**
+   * The status in a registration was valid only at the time of registration.
+   */
   @ParameterizedTest
   @EnumSource(names = {"PASSING", "CRITICAL"})
   void keepsTheAnnouncedStateOfARegistrationWithAStatus(HealthStatus last, @TempDir Path folder) {
@@ -1356,13 +1426,15 @@ class LocalServicesTest {
       assertThat(resident.plan(EMPTY).tags().all()).as("deployment " + i).doesNotContainKey("down");
       assertThat(resident.planIn()).isEqualTo(WorkerThread.NEVER);
     }
-    // The drains are no failures, after which the return takes longer.
+    // Drains do not count as failures, so they do not delay the return to rotation.
     runEachSecond(resident, CRITICAL, CheckSpec.DEFAULT_FALL);
     runEachSecond(resident, PASSING, CheckSpec.DEFAULT_RISE);
     assertThat(resident.plan(EMPTY).tags().all()).doesNotContainKey("down");
   }
 
-  /** Runs the only check, and plans the tags after each run as the monitor does. */
+  /**
+   * Runs the only check once per second, and plans the tags after each run as {@code ServiceMonitor} does.
+   */
   private void runEachSecond(LocalServices resident, HealthStatus status, int times) {
     for (int i = 0; i < times; i++) {
       clock.advance(Duration.ofSeconds(1));
@@ -1422,7 +1494,9 @@ class LocalServicesTest {
     assertThat(services.services()).extracting(ServiceState::drained).containsOnly(false);
   }
 
-  /** A restarted application would stay out of use. Drains of all ports are those of a person. */
+  /**
+   * Otherwise a restarted application would stay out of rotation. Drains that cover all ports come from an operator and are kept.
+   */
   @ParameterizedTest
   @CsvSource({"shop/web:8080, false", "shop/web, true", "*, true"})
   void deregistrationEndsTheDrainOfThisPort(String drained, boolean stays) {
@@ -1463,7 +1537,9 @@ class LocalServicesTest {
     assertThat(only().drained()).isTrue();
   }
 
-  /** The command ends, and {@code agent} would never know of the drain. */
+  /**
+   * The command exits afterwards, so the daemon would never learn of the drain.
+   */
   @Test
   void aDrainThatCannotBeWrittenFails(@TempDir Path folder) throws IOException {
     Files.createDirectories(folder.resolve(".serf-handler/drained.json"));
@@ -1471,11 +1547,13 @@ class LocalServicesTest {
     command.registrar().register(web(8080));
     assertThatThrownBy(() -> command.drainer().drain("shop/web"))
         .hasMessageContaining("cannot write");
-    // A full disk must not keep a node in use.
+    // A full disk must not keep a node in rotation.
     assertThat(command.services()).allMatch(ServiceState::drained);
   }
 
-  /** As by two commands that run at the same time. */
+  /**
+   * Simulates two drain commands that run concurrently.
+   */
   @Test
   void parallelDrainsLoseNothing(@TempDir Path folder) {
     List<CompletableFuture<Void>> commands = new ArrayList<>();
@@ -1492,7 +1570,9 @@ class LocalServicesTest {
         .hasValueSatisfying(drained -> assertThat(drained.entries()).hasSize(100));
   }
 
-  /** The files of the process that announced it are lost. */
+  /**
+   * The state files of the process that announced the service have been lost.
+   */
   @Test
   void aServiceReturnsAfterTheLossOfTheFiles() {
     ServiceTags present =
@@ -1573,12 +1653,15 @@ class LocalServicesTest {
         second.services().stream().filter(ServiceState::drained).findFirst().orElseThrow();
     assertThat(second.drainer().maintenance(drained.service()).map(Listing.Check::notes).orElse(""))
         .isEqualTo("new disk");
-    first.drainer().undrain("shop/web:8080"); // An empty file still brings services back.
+    // An empty drain file still returns the services to rotation.
+    first.drainer().undrain("shop/web:8080");
     second.refresh();
     assertThat(second.services()).noneMatch(ServiceState::drained);
   }
 
-  /** A full disk, or a directory that is away, must not bring them back. */
+  /**
+   * A full disk or an unavailable directory must not return drained services to rotation.
+   */
   @Test
   void keepsDrainedServicesWhileNothingCanBeWritten(@TempDir Path folder) throws IOException {
     Path conf = folder.resolve("conf");
@@ -1625,7 +1708,9 @@ class LocalServicesTest {
     assertThat(second.next(tags).services("shop/web")).isEmpty();
   }
 
-  /** Who is told that a service is registered does not register it again after a restart. */
+  /**
+   * A client whose registration was acknowledged does not register again after serf-handler restarts.
+   */
   @Test
   void rejectsRegistrationsThatWouldBeLost(@TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
@@ -1633,14 +1718,15 @@ class LocalServicesTest {
     Path file = folder.resolve(".serf-handler/registrations.json");
     Path saved = Files.move(file, folder.resolve("saved"));
     Path obstacle = Files.createDirectory(file);
-    first.registrar().register(web(8080)); // Nothing changes.
+    // An identical registration succeeds, because nothing has to be written.
+    first.registrar().register(web(8080));
     assertThatThrownBy(() -> first.registrar().register(web(8081, ttl("ttl", TTL, Duration.ZERO))))
         .isInstanceOf(StoreException.class)
         .hasMessageStartingWith("cannot write " + file);
     assertThat(first.services()).hasSize(1);
     assertThat(first.checks()).isEmpty();
 
-    // An application that ends must not get requests, whatever happens to the file.
+    // An application that is shutting down must not receive requests, even if the file cannot be written.
     assertThatThrownBy(() -> first.registrar().deregister("web-8080"))
         .isInstanceOf(StoreException.class);
     assertThatThrownBy(() -> first.registrar().deregister("web-8080"))
@@ -1654,7 +1740,9 @@ class LocalServicesTest {
     assertThat(first.registrar().deregister("web-8080")).isFalse();
   }
 
-  /** This node goes on using them. */
+  /**
+   * The local node keeps these services in rotation although its tags have lost them.
+   */
   @Test
   void namesTheWorkingServicesThatTheTagsHaveLost() {
     for (int port = 80; port < 84; port++) {
@@ -1663,7 +1751,7 @@ class LocalServicesTest {
     }
     ServiceTags tags = services.next(EMPTY);
     assertThat(services.missingIn(tags.node())).isEmpty();
-    services.registrar().register(web(84)); // Not announced yet.
+    services.registrar().register(web(84)); // This service has not been announced yet.
     services.drainer().drain("shop/web:80");
     assertThat(services.registrar().report("ttl81", CRITICAL, "")).isTrue();
     assertThat(services.registrar().deregister("web-82")).isTrue();
@@ -1705,7 +1793,7 @@ class LocalServicesTest {
       for (int port = 3; port < 250; port++) {
         services.registrar().register(tagged(port, 3_900), Owner.ANYBODY);
       }
-      // A start accepts settings that do not fit beside the registrations.
+      // At startup, settings are accepted even if they do not fit alongside the registrations.
       services.configure(
           IntStream.range(1000, 1050).mapToObj(i -> tagged(i, 4_000).asConfigured()).toList());
       assertThat(Node.encodedSize(plan(EMPTY))).as("with space for other tags").isBetween(400, 460);
@@ -1736,7 +1824,9 @@ class LocalServicesTest {
         "web-" + port, "shop", "web", port, null, tags, Map.of(), List.of(), false);
   }
 
-  /** What every local user can have registered must not take the services of others away. */
+  /**
+   * A check that any local user could have registered must not take other owners' services out of rotation.
+   */
   @Test
   void checksWithoutATokenDoNotCountForServicesOfOthers(@TempDir Path folder) {
     ServiceTags present = EMPTY.with("svc", "shop/web:80");
@@ -1755,7 +1845,8 @@ class LocalServicesTest {
       assertThat(node.shadowed()).containsExactly("shop/web:80");
       assertThat(
               node.status(
-                  /* hasValues= */ false)) // The command tags remove may remove the first one.
+                  // The first service has the source "tags", so "tags remove" may remove it.
+                  /* hasValues= */ false))
           .containsSubsequence(
               "web:80\"", "\"source\": \"tags\"", "web:81\"", "\"source\": \"api\"");
       assertThat(node.drainer().mayChange("shop/web:80", Owner.ANYBODY)).isFalse();
@@ -1768,7 +1859,9 @@ class LocalServicesTest {
     }
   }
 
-  /** An application may start before the Serf agent answers for the first time. */
+  /**
+   * An application may register before the Serf agent has responded for the first time.
+   */
   @Test
   void removesWhatRegisteredForAnotherProductBeforeThoseOfTheNodeWereKnown() {
     assertThat(services.registrar().ownProducts()).isEmpty();
@@ -1780,7 +1873,9 @@ class LocalServicesTest {
     assertThat(services.registrar().ownProducts()).hasValue(Set.of("crm", "shop"));
   }
 
-  /** As after a reload with another {@code conf_dir}. */
+  /**
+   * The directory changes when a reload sets a different {@code conf_dir}.
+   */
   @Test
   void movesToAnotherDirectoryWithItsState(@TempDir Path old, @TempDir Path folder) {
     LocalServices moved = open(old);
@@ -1805,7 +1900,9 @@ class LocalServicesTest {
     }
   }
 
-  /** What an earlier use of the directory has left would be announced again. */
+  /**
+   * Otherwise state that is left from an earlier use of the directory would be announced again.
+   */
   @Test
   void doesNotBringBackWhatItFindsInAnotherDirectory(@TempDir Path one, @TempDir Path other) {
     FileStore store = new FileStore(clock, notice -> {});
@@ -1817,7 +1914,8 @@ class LocalServicesTest {
     assertThat(moved.registrar().deregister("web-8080")).isTrue();
     moved.drainer().undrain("shop/db");
     clock.advance(Duration.ofMinutes(1));
-    open(one).drainer().drain("shop/new"); // A command that has read the new settings already.
+    // The last drain comes from a command that has already read the new settings.
+    open(one).drainer().drain("shop/new");
     moved.open(store, one);
     moved.adopt(EMPTY.with("svc", "shop/db:1,shop/new:2"));
     assertThat(moved.services()).isEmpty();
@@ -1825,7 +1923,9 @@ class LocalServicesTest {
     assertThat(open(one).services()).isEmpty();
   }
 
-  /** It may have been restarted meanwhile, and its last result is older. */
+  /**
+   * The service may have been restarted during the drain, so its last check result is stale.
+   */
   @Test
   void bringsAServiceBackAfterASuccessfulCheck(@TempDir Path folder) {
     LocalServices resident = open(folder);
@@ -1851,7 +1951,9 @@ class LocalServicesTest {
     assertThat(resident.plan(EMPTY).tags().all()).doesNotContainKey("down");
   }
 
-  /** Nobody drains a service that has crashed, and its next check may be a long time away. */
+  /**
+   * A service that crashed was never drained, and its next check may not be due for a long time.
+   */
   @Test
   void undrainChecksAServiceAgainThatWasNotDrained(@TempDir Path folder) {
     LocalServices resident = open(folder);
@@ -1863,7 +1965,9 @@ class LocalServicesTest {
     finish(resident, PASSING);
   }
 
-  /** As by the HTTP API. */
+  /**
+   * The daemon itself ends a drain when the request comes through the HTTP API.
+   */
   @Test
   void theProcessThatEndsADrainAwaitsASuccessfulCheck(@TempDir Path folder) {
     LocalServices resident = open(folder);
@@ -1907,7 +2011,7 @@ class LocalServicesTest {
                 "svc",
                 "shop/jobs:10.0.0.3:9,shop/db:1",
                 "down",
-                "shop/db:1")); // By hand.
+                "shop/db:1")); // The down tag of shop/db was set manually.
     services.adopt(present);
     List<CheckTracker> due = services.start();
     services.finish(due.get(0), CheckResult.of(CRITICAL, "503"));

@@ -20,7 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Follows a secret in the output of a check to everything that {@link LocalServices} returns. */
+/**
+ * Traces a secret in the output of a check through everything that {@link LocalServices} returns.
+ */
 class MaskedOutputTest {
   private static final ServiceTags TAGS = new ServiceTags(Map.of("products", "shop"));
 
@@ -58,7 +60,7 @@ class MaskedOutputTest {
       HealthGate proof = services.proof(Set.of());
       proof.begin();
       assertThat(services.registrar().report(check, status, output)).isTrue();
-      assertThat(services.start()).isEmpty(); // The alias takes the new state.
+      assertThat(services.start()).isEmpty(); // The alias check picks up the new state.
       services.adopt(services.plan(TAGS).tags());
 
       List<String> shown = new ArrayList<>();

@@ -66,7 +66,9 @@ class MetadataPublisherTest {
   private long now;
   private UnaryOperator<Update> signer = UnaryOperator.identity();
 
-  /** A node with its own copy of the configuration, which gets what the others send at once. */
+  /**
+   * A node with its own copy of the configuration, which immediately receives what other nodes send.
+   */
   private final class TestNode implements Broadcaster {
     final String name;
     final Replica replica;
@@ -113,7 +115,9 @@ class MetadataPublisherTest {
       }
     }
 
-    /** Returns the only problem; empty if there is none. */
+    /**
+     * Returns the publisher's problems joined with semicolons, or an empty string if there are none.
+     */
     String problems() {
       return publisher.problems().stream()
           .map(one -> one.code().word() + " " + one)
@@ -125,7 +129,9 @@ class MetadataPublisherTest {
       step();
     }
 
-    /** Publishes what is due, and returns how long the next thing waits. */
+    /**
+     * Publishes what is due, and returns the nanoseconds until the next work is due.
+     */
     long step() throws InterruptedException {
       publisher.show(snapshot());
       publisher.show(published());
@@ -173,7 +179,9 @@ class MetadataPublisherTest {
       return new PublishedMetadata(shared, own);
     }
 
-    /** Returns the tags that this node sees of another one's instance. */
+    /**
+     * Returns the tags that this node sees for the instance of another node.
+     */
     List<String> tags(TestNode of) throws InterruptedException {
       for (Instance instance : snapshot().view().instances("shop", "web")) {
         if (instance.node().equals(of.name)) {
@@ -184,7 +192,9 @@ class MetadataPublisherTest {
     }
   }
 
-  /** Lets all nodes do what can wait. */
+  /**
+   * Advances the time so that all nodes perform their deferred cleanup.
+   */
   private void clean() throws InterruptedException {
     for (int i = 0; i < 10; i++) {
       now += Duration.ofMinutes(5).toNanos();
@@ -214,11 +224,13 @@ class MetadataPublisherTest {
     assertThat(node.tags(node)).containsExactly("v2");
     assertThat(node.replica.newest(WEB).orElseThrow().content().orElseThrow())
         .isEqualTo(JsonValue.parse("{\"meta\":{},\"tags\":[\"v2\"],\"registered\":true}"));
-    assertThat(sent).hasSize(4); // Without the key for this node again.
+    assertThat(sent).hasSize(4); // The node-specific key has been deleted again.
     assertThat(sent.get(3).isDeletion()).isTrue();
   }
 
-  /** As registrator registers a container with 53/tcp and 53/udp, again and again. */
+  /**
+   * Registrator repeatedly registers a container with 53/tcp and 53/udp in this way.
+   */
   @Test
   void aPortForTcpAndUdpHasTheTagsOfBoth() throws Exception {
     TestNode node = new TestNode("a");
@@ -236,7 +248,9 @@ class MetadataPublisherTest {
     assertThat(node.tags(node)).containsExactly("v1", "udp");
   }
 
-  /** As a primary and a replica, which change places. */
+  /**
+   * The instances are a primary and a replica that swap roles.
+   */
   @Test
   void eachInstanceHasItsOwnTags() throws Exception {
     TestNode first = new TestNode("a");
@@ -260,7 +274,9 @@ class MetadataPublisherTest {
     assertThat(first.tags(second)).isEmpty();
   }
 
-  /** One after the other, as after an update from a version whose last change counted for all. */
+  /**
+   * The nodes register one after another, as after an upgrade from a release in which the last change applied to all instances.
+   */
   @Test
   void correctsWhatAnOlderVersionHasWritten() throws Exception {
     TestNode first = new TestNode("a");
@@ -276,7 +292,8 @@ class MetadataPublisherTest {
     second.register("replica");
     third.register();
     assertThat(third.tags(first)).containsExactly("primary");
-    assertThat(third.tags(third)).containsExactly("replica"); // It may be written for it.
+    // The shared metadata may have been written for this instance.
+    assertThat(third.tags(third)).containsExactly("replica");
     third.register("replica");
     clean();
     third.register();
@@ -293,14 +310,17 @@ class MetadataPublisherTest {
     second.register("replica");
     assertThat(second.services.registrar().deregister("web")).isTrue();
     assertThat(second.step()).isPositive();
-    assertThat(sent).hasSize(2); // It may register again at once.
+    // The deletion is deferred, because the service may register again immediately.
+    assertThat(sent).hasSize(2);
     clean();
     assertThat(sent).hasSize(3);
     assertThat(sent.get(2).key()).isEqualTo(NodeMetadata.key("shop", "b", "web"));
     assertThat(sent.get(2).isDeletion()).isTrue();
   }
 
-  /** As in a fleet whose nodes have new names every day. */
+  /**
+   * Orphaned keys would pile up in a cluster whose nodes get new names every day.
+   */
   @Test
   void deletesWhatNobodyHasForADay() throws Exception {
     TestNode gone = new TestNode("a");
@@ -326,7 +346,9 @@ class MetadataPublisherTest {
     assertThat(stays.tags(stays)).containsExactly("v1");
   }
 
-  /** Otherwise others would take it for a primary, as all known instances are. */
+  /**
+   * Otherwise other nodes would treat the new instance as a primary, because all known instances are primaries.
+   */
   @Test
   void theTagsNameANewServiceAfterItsMetadataHaveArrived() throws Exception {
     TestNode primary = new TestNode("a");
@@ -343,10 +365,13 @@ class MetadataPublisherTest {
     assertThat(replica.services.plan(present).tags()).isNotEqualTo(present);
     replica.services.registrar().register(service("job", List.of()));
     unused = replica.step();
-    assertThat(replica.services.planIn()).isEqualTo(WorkerThread.NEVER); // Nothing to publish.
+    // A service without metadata has nothing to publish, so its announcement is not delayed.
+    assertThat(replica.services.planIn()).isEqualTo(WorkerThread.NEVER);
   }
 
-  /** Failovers are quick; an application that always registers other values is not. */
+  /**
+   * A failover is published immediately, but an application that keeps registering different values is rate-limited.
+   */
   @Test
   void slowsDownAfterSomeChanges() throws Exception {
     TestNode node = new TestNode("a");
@@ -379,7 +404,9 @@ class MetadataPublisherTest {
     assertThat(node.problems()).isEmpty();
   }
 
-  /** Every local user can register where the API needs no token. */
+  /**
+   * If the API requires no token, any local user can register a service.
+   */
   @Test
   void doesNotSignWhatWasRegisteredWithoutAToken() throws Exception {
     TestNode node = new TestNode("a");
@@ -411,7 +438,9 @@ class MetadataPublisherTest {
         .contains("{\"81\":{\"tags\":[\"v2\"]}}");
   }
 
-  /** What is too long for one service must not hold up the others. */
+  /**
+   * Oversized metadata of one service must not block the other services.
+   */
   @Test
   void leavesOutWhatIsTooLong() throws Exception {
     TestNode node = new TestNode("a");
@@ -456,7 +485,9 @@ class MetadataPublisherTest {
     assertThat(log.lines()).filteredOn(line -> line.contains("too long")).isEmpty();
   }
 
-  /** Without any tags, rather than with those of the others. */
+  /**
+   * An instance whose metadata is too long appears without tags, not with the tags of other instances.
+   */
   @Test
   void showsNoTagsInsteadOfWrongOnes() throws Exception {
     TestNode primary = new TestNode("a");

@@ -33,7 +33,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tag;
 
-/** One odd registration must not disturb the other services of the node, whatever it contains. */
+/**
+ * Checks that an unusual registration does not affect the node's other services, whatever it contains.
+ */
 class OddRegistrationTest {
   private static final ServiceTags TAGS = new ServiceTags(Map.of("products", "shop"));
 
@@ -124,7 +126,9 @@ class OddRegistrationTest {
           "-9223372036854775808",
           "99999999999999999999");
 
-  /** Returns members with values that are mostly of the right type. */
+  /**
+   * Generates JSON fields whose values mostly have the correct type.
+   */
   private static Arbitrary<String> members(Map<String, List<String>> types) {
     Arbitrary<Map.Entry<String, String>> member =
         Arbitraries.of(types.keySet())

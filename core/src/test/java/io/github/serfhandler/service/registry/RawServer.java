@@ -9,9 +9,13 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 
-/** Answers each connection with whatever a test sends. Thread-safe. */
+/**
+ * A TCP server that responds to each request with whatever the test specifies. Thread-safe.
+ */
 public final class RawServer implements AutoCloseable {
-  /** Sends an answer, whatever was asked. */
+  /**
+   * Writes a response, regardless of the request.
+   */
   public interface Answer {
     void send(OutputStream out) throws IOException, InterruptedException;
   }
@@ -30,7 +34,9 @@ public final class RawServer implements AutoCloseable {
     start(this::accept);
   }
 
-  /** Returns an answer without anything special. */
+  /**
+   * Returns a response that consists of exactly the given text.
+   */
   public static Answer text(String text) {
     return out -> out.write(text.getBytes(ISO_8859_1));
   }
@@ -64,7 +70,7 @@ public final class RawServer implements AutoCloseable {
         Socket socket = server.accept();
         start(() -> serve(socket));
       } catch (IOException e) {
-        return; // Closed.
+        return; // The server socket was closed.
       }
     }
   }

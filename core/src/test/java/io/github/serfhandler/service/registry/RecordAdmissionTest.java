@@ -26,7 +26,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node accepts only services that other nodes can receive in full. */
+/**
+ * Checks that a node accepts only services whose service record other nodes can receive in full.
+ */
 @Tag("slow")
 class RecordAdmissionTest {
   private static final ServiceTags EMPTY = new ServiceTags(Map.of("products", "shop"));
@@ -148,7 +150,9 @@ class RecordAdmissionTest {
     assertThat(services.service("web-1")).isPresent();
   }
 
-  /** A start does not reject settings, because discovery must go on. */
+  /**
+   * Startup does not reject such settings, because discovery must keep working.
+   */
   @ParameterizedTest
   @CsvSource({"1502, 0, 1500, TOO_MANY_INSTANCES", "140, 4000, 140, METADATA_OMITTED"})
   void aNodeThatStartsBeyondALimitSendsWhatFitsAndSaysSo(

@@ -42,8 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Each request that changes the services of a node, from each kind of sender, for the services of
- * each kind of owner: the table of {@code security.md}. A new route has to be added here.
+ * Tests the permission table in {@code security.md}: every request that changes a node's services, from every kind of sender, against the services of every kind of owner. New routes must be added here.
  */
 class RightsTest {
   private static final Owner ALICE = new Owner(false, "alice");
@@ -62,7 +61,9 @@ class RightsTest {
   private static final String SAME_PLACE =
       "{'ID': '$ID%s', 'Name': '$ID', 'Port': $PORT%s, 'Check': {'CheckID': 'mine', 'TTL': '1m', 'Status': 'critical'}}";
 
-  /** What follows the path, with a body behind a blank. */
+  /**
+   * The requests for each route. Each is the rest of the path, optionally followed by a space and a body.
+   */
   private static final Map<String, List<String>> REQUESTS =
       Map.ofEntries(
           Map.entry(
@@ -158,7 +159,9 @@ class RightsTest {
     }
   }
 
-  /** Returns all that matters of some services: their states, and what nodes see of them. */
+  /**
+   * Returns the state of the given services, both locally and as other nodes see it.
+   */
   private Set<String> of(List<String> ids) {
     Set<String> all =
         services.services().stream()
@@ -241,7 +244,8 @@ class RightsTest {
           assertThat(of(others))
               .as("%s%s for %s: status %d", route.getKey(), request, id, status)
               .isEqualTo(before);
-          if (!id.equals("settings")) { // What they have is changed there.
+          // Services from the settings file can be changed only in that file.
+          if (!id.equals("settings")) {
             assertThat(status).as(route.getKey() + request).isNotEqualTo(400);
           }
         }
@@ -294,7 +298,8 @@ class RightsTest {
             .isEqualTo(200);
         assertThat(services.service(id).orElseThrow().drained()).isEqualTo(isDrained);
       }
-      boolean stays = id.equals("settings"); // It is removed there.
+      // A service from the settings file can be removed only in that file.
+      boolean stays = id.equals("settings");
       assertThat(send(sender, "PUT /v1/agent/service/deregister/", "$ID", id))
           .isEqualTo(stays ? 400 : 200);
       assertThat(services.service(id).isPresent()).isEqualTo(stays);

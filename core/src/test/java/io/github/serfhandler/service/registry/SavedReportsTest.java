@@ -38,7 +38,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What the next process knows if this one is killed right after it has acknowledged a request. */
+/**
+ * Tests which state survives if the process is killed right after it has acknowledged a request.
+ */
 class SavedReportsTest {
   private static final Duration TTL = Duration.ofSeconds(30);
   private static final CheckSpec CHECK = ttl("a", TTL, Duration.ZERO);

@@ -42,7 +42,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks real and hostile services, and announces them to a fake agent. */
+/**
+ * Tests {@code ServiceMonitor} with real well-behaved and hostile services, and a fake Serf agent.
+ */
 @Timeout(600)
 class ServiceMonitorIT {
   private static final FakeMember SELF = FakeMember.named("test1").withTag("products", "shop");
@@ -87,7 +89,9 @@ class ServiceMonitorIT {
     return server;
   }
 
-  /** Shows the monitor the members, as discovery does, and returns the tags of the node. */
+  /**
+   * Passes the member list to the monitor, as discovery does, and returns the node's tags.
+   */
   private Map<String, String> tags() {
     Catalog catalog = Catalog.of(client.members());
     monitor.read(new Snapshot("test1", catalog, View.EMPTY, Map.of()));
@@ -237,7 +241,9 @@ class ServiceMonitorIT {
     assertThat(monitor.announce(now + 12 * second)).isEqualTo(WorkerThread.NEVER);
   }
 
-  /** Clients would go on to use an application that has just been replaced by another one. */
+  /**
+   * Otherwise clients would keep using an application that has just been replaced.
+   */
   @Test
   void announcesWithinASecondWhatIsOutOfUse() throws Exception {
     Map<String, String> unused = tags();
@@ -255,7 +261,9 @@ class ServiceMonitorIT {
     }
   }
 
-  /** As after a second SIGHUP to the Serf agent. */
+  /**
+   * The tags can be lost again, for example, after a second SIGHUP to the Serf agent.
+   */
   @Test
   void restoresLostTagsAfterOneSecond() throws Exception {
     Map<String, String> before = tags();
@@ -327,7 +335,9 @@ class ServiceMonitorIT {
         .anyMatch(output -> output.startsWith("timed out: y; y;"));
   }
 
-  /** As at a reload of the settings, where the services stay and the monitor does not. */
+  /**
+   * A settings reload replaces the monitor but keeps the services.
+   */
   @Test
   void checksThatHangWhenTheMonitorClosesRunAgain() throws Exception {
     CountDownLatch never = new CountDownLatch(1);

@@ -34,7 +34,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Several service IDs with one name and port, as other nodes see them. */
+/**
+ * Tests how other nodes see several service IDs that share one name and port.
+ */
 class SharedAddressTest {
   private static final Owner ALICE = new Owner(false, "alice");
   private static final String TTL = "'Check': {'TTL': '1h'}";
@@ -102,7 +104,9 @@ class SharedAddressTest {
     tags = services.next(tags);
   }
 
-  /** Returns the only instance in the record, after checking that the Serf tags agree with it. */
+  /**
+   * Returns the only instance in the service record, after checking that the Serf tags agree with it.
+   */
   private ServiceRegistration instance() {
     tags = services.next(tags);
     assertThat(told.all()).hasSize(1);
@@ -160,7 +164,9 @@ class SharedAddressTest {
     assertThat(SharedInstance.tags(instance())).containsExactly(last);
   }
 
-  /** As Nomad registers a job with several service stanzas. */
+  /**
+   * Nomad registers a job with several service stanzas in this way.
+   */
   @Test
   void idsWithTheSameProbeFailOpenTogether() {
     services.registrar().register(service("a", "'Tags': ['all', 'a'], " + probe("health")));

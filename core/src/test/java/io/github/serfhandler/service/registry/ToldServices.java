@@ -16,7 +16,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
-/** Lets the services of a node have a record, and shows what other nodes would read in it. */
+/**
+ * Maintains the service record for a node's services, and exposes what other nodes would read from it.
+ */
 final class ToldServices implements RecordExchange.Sender, AutoCloseable {
   private static final Catalog CATALOG =
       Catalog.of(
@@ -38,7 +40,9 @@ final class ToldServices implements RecordExchange.Sender, AutoCloseable {
     exchange.read(new Snapshot("n1", CATALOG, View.EMPTY, Map.of()));
   }
 
-  /** Returns the services in the record; it is current after each plan of the tags. */
+  /**
+   * Returns the services in the service record, which is updated whenever the tags are planned.
+   */
   List<ServiceRegistration> all() {
     return records.apply(CATALOG).node("n1").orElseThrow().services();
   }

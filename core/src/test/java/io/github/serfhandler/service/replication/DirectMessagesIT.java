@@ -37,8 +37,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Messages between real Serf agents. {@code -Dserf.others=PATH,PATH} adds agents of other versions
- * to the one on the path.
+ * Tests direct messages between real Serf agents. {@code -Dserf.others=PATH,PATH} adds Serf binaries of other versions to the one on the {@code PATH}.
  */
 class DirectMessagesIT {
   private static final String KEY = "HvY8ubRZMgafUOWvrOadwOckVa1wN3QWAo46FVKbVN8=";
@@ -86,7 +85,7 @@ class DirectMessagesIT {
           }
         }
       } catch (SerfException e) {
-        log.add(String.valueOf(e.getMessage())); // Closed.
+        log.add(String.valueOf(e.getMessage())); // The client was closed.
       }
     }
 
@@ -113,7 +112,7 @@ class DirectMessagesIT {
     all.forEach(to -> to.payloads.clear());
     for (Payload payload : payloads) {
       from.messages.send(from.client.members(), payload.bytes());
-      from.messages.send(from.client.members(), payload.bytes()); // Arrives once.
+      from.messages.send(from.client.members(), payload.bytes()); // The duplicate is not delivered.
     }
     for (Node to : all) {
       await()
@@ -122,7 +121,9 @@ class DirectMessagesIT {
     }
   }
 
-  /** An event arrives once, whoever passes it on. */
+  /**
+   * Checks that an event is delivered once, no matter how many nodes relay it.
+   */
   private static void passOn(Node from, List<Node> others) {
     UserEvent event = new UserEvent(7, "deploy", Payload.ofText("web"), /* coalesce= */ false);
     from.messages.passOn(from.client.members(), event);
@@ -138,7 +139,9 @@ class DirectMessagesIT {
     }
   }
 
-  /** Sends until something arrives, as after a change that takes a moment. */
+  /**
+   * Sends repeatedly until a message arrives, for changes that need a moment to take effect.
+   */
   private static void awaitWay(Node from, Node to) {
     Payload payload = random(50);
     to.payloads.clear();
@@ -221,7 +224,9 @@ class DirectMessagesIT {
     }
   }
 
-  /** Each combination with other versions; else those that the other tests do not have. */
+  /**
+   * Returns all combinations of settings if other Serf versions are given, and otherwise only those that the other tests do not cover.
+   */
   private static Stream<Arguments> settings() {
     if (OTHERS.isEmpty()) {
       return Stream.of(arguments("", false, "wan"), arguments(KEY, false, "lan"));

@@ -24,7 +24,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests with a fake agent whose Serf port is a socket of the test. */
+/**
+ * Tests {@code DirectMessages} with a fake Serf agent whose Serf port is a socket owned by the test.
+ */
 class DirectMessagesTest {
   private final RecordingLog log = new RecordingLog();
   private final FakeAgent agent = FakeAgent.start();
@@ -70,7 +72,9 @@ class DirectMessagesTest {
     assertThat(next()).containsExactly(2);
   }
 
-  /** Members ignore what is far behind their clocks. */
+  /**
+   * Members ignore messages whose Lamport time is far behind their own clocks.
+   */
   @Test
   @Tag("slow")
   void sendAChangeAgainIfItsTimeWasTooOld() throws Exception {
@@ -89,7 +93,9 @@ class DirectMessagesTest {
             });
   }
 
-  /** As in a cloud, where Serf listens at the private address and announces the public one. */
+  /**
+   * In a cloud, Serf often binds to the private address and advertises the public one.
+   */
   @Test
   void areTestedBehindNatWhereTheAgentListens() throws Exception {
     port.close();
@@ -106,7 +112,7 @@ class DirectMessagesTest {
     messages.connected();
     messages.received(next());
     await().until(messages::works);
-    now.addAndGet(Duration.ofHours(1).toNanos()); // An idle node makes no tests.
+    now.addAndGet(Duration.ofHours(1).toNanos()); // An idle node runs no self-tests.
     port.answersPings = false;
     messages.connected();
     await().until(() -> !messages.problems().isEmpty());

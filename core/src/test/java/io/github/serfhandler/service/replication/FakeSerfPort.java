@@ -12,7 +12,9 @@ import java.net.Socket;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/** The UDP and TCP port of an agent without encryption. Thread-safe. */
+/**
+ * Simulates the UDP and TCP port of a Serf agent without encryption. Thread-safe.
+ */
 final class FakeSerfPort implements AutoCloseable {
   private final ServerSocket tcp;
   private final DatagramSocket udp;

@@ -34,7 +34,9 @@ import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Reads and writes the direct messages about the records of released nodes. */
+/**
+ * Tests reading and writing of the service record messages that were captured from released nodes.
+ */
 class FrozenRecordMessagesTest {
   private static final byte[] SERF_KEY = "a-key-for-tests!".getBytes(UTF_8);
 
@@ -47,7 +49,9 @@ class FrozenRecordMessagesTest {
     return RecordMessage.read(RecordMessage.text(payload));
   }
 
-  /** Returns the messages that m1 received about a node and that have a field. */
+  /**
+   * Returns the messages that m1 received about the given node and that contain the given JSON field.
+   */
   private static List<JsonObject> received(String node, String field) {
     return FOURTH.all(DirectMessages.NAME, "direct").stream()
         .filter(frozen -> frozen.node().equals("m1") && !frozen.text().startsWith("node_test "))
@@ -63,7 +67,9 @@ class FrozenRecordMessagesTest {
     return NodeRecord.parse(received(node, "record").get(0).required("record").asObject());
   }
 
-  /** Returns the exchange of a node of the captured cluster. */
+  /**
+   * Creates a {@code RecordExchange} for a node of the captured cluster.
+   */
   private RecordExchange exchange(String self) {
     RecordExchange.Sender sender =
         new RecordExchange.Sender() {
@@ -206,7 +212,9 @@ class FrozenRecordMessagesTest {
     }
   }
 
-  /** Returns the query or user event with the values of a decrypted one. */
+  /**
+   * Re-encodes a decrypted query or user event with our own encoder.
+   */
   private static byte[] rewrite(String plain) {
     long time =
         ByteBuffer.wrap(plain.getBytes(ISO_8859_1))
@@ -232,7 +240,9 @@ class FrozenRecordMessagesTest {
     return plain.replaceFirst("(?s)\\xa2ID\\xcf.{8}", "");
   }
 
-  /** Decrypts as memberlist does: an authenticated header, a version, a nonce, the ciphertext. */
+  /**
+   * Decrypts a message as memberlist does. The message consists of an authenticated header, a version, a nonce and the ciphertext.
+   */
   private static String decrypt(byte[] bytes, int header) throws GeneralSecurityException {
     assertThat(bytes[header]).as("the encryption version").isEqualTo((byte) 1);
     Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");

@@ -46,7 +46,9 @@ class NodeRecordsTest {
   private long now = 1;
   private final NodeRecords records = new NodeRecords(() -> now);
 
-  /** {@code web} is in the tags, too; {@code db} and {@code mail} have no space there. */
+  /**
+   * A service record in which {@code web} also appears in the tags, while {@code db} and {@code mail} do not fit there.
+   */
   private final NodeRecord record =
       record(
           "shop/db:5432", service(State.FAILS, false),
@@ -112,7 +114,9 @@ class NodeRecordsTest {
     assertThat(records.apply(Catalog.of(List.of(self))).nodes().get(0).services()).hasSize(3);
   }
 
-  /** While a node is updated, or after it has gone back to an older version. */
+  /**
+   * Published metadata is needed while a node is being upgraded, or after it has been downgraded.
+   */
   @Test
   void whatANodeHasPublishedCountsUntilItsRecordIsThere() {
     CatalogMetadata published =
@@ -147,21 +151,26 @@ class NodeRecordsTest {
     assertThat(labels.get()).containsExactly("v0");
   }
 
-  /** An update of serf-handler on a node whose tags are full. */
+  /**
+   * This happens when serf-handler is upgraded on a node whose tags are full.
+   */
   @Test
   void aServiceThatGivesItsSpaceToTheFirstRecordStays() {
     assertThat(shown("svc", "shop/mail:25,shop/web:80")).hasSize(2);
     String[] tags = {"svc", "shop/web:80", Node.RECORD, record.hash()};
     assertThat(shown(tags)).containsExactlyInAnyOrder("shop/web:80 []", "shop/mail:25 []");
     now += Duration.ofSeconds(21).toNanos();
-    assertThat(shown(tags)).containsExactly("shop/web:80 []"); // The node does not answer.
+    // The node has not responded in time.
+    assertThat(shown(tags)).containsExactly("shop/web:80 []");
     records.put(record);
     assertThat(shown(tags)).hasSize(3);
-    records.remove("n1"); // It has gone back to an older version.
+    records.remove("n1"); // The node has been downgraded to an older release.
     assertThat(shown(tags)).containsExactly("shop/web:80 []");
   }
 
-  /** While serf-handler does not run on the node, the record stays as it is. */
+  /**
+   * While serf-handler is not running on a node, its service record does not change.
+   */
   @Test
   void whatPeopleChangeInTheTagsCounts() {
     records.put(record);
@@ -185,13 +194,16 @@ class NodeRecordsTest {
   void aNodeThatLosesItsTagsKeepsItsServicesForSomeSeconds() {
     records.put(record);
     assertThat(shown("svc", "shop/web:80", Node.RECORD, record.hash())).hasSize(3);
-    now += Duration.ofHours(1).toNanos(); // Nobody has looked meanwhile, as nothing has changed.
+    // The catalog was not read in the meantime, because nothing changed.
+    now += Duration.ofHours(1).toNanos();
     assertThat(shown()).hasSize(3);
     now += Duration.ofSeconds(21).toNanos();
     assertThat(shown()).isEmpty();
   }
 
-  /** The machine has booted, and nothing has checked its services yet. */
+  /**
+   * The machine has rebooted, and its services have not been checked yet.
+   */
   @ParameterizedTest
   @EnumSource(names = {"FAILED", "LEFT"})
   void aNodeThatReturnsWithoutItsTagsHasNoServices(MemberStatus away) {
@@ -266,7 +278,9 @@ class NodeRecordsTest {
     assertThat(read.services().get("shop/s200")).contains("xxxxxxxxxx");
   }
 
-  /** A rollout that did not would restart the last instance of a service. */
+  /**
+   * A rolling update that used stale service records could restart the last healthy instance of a service.
+   */
   @Test
   void aCommandThatGoesOnSeesWhatTheAgentSavesLater(@TempDir Path folder) {
     FileStore store = new FileStore(Clock.systemUTC(), warning -> {});
@@ -292,7 +306,9 @@ class NodeRecordsTest {
         .matches(one -> one.down());
   }
 
-  /** A command trusts what an agent has written a moment ago. */
+  /**
+   * A command trusts service records that the daemon wrote a moment ago.
+   */
   @Test
   void aFileFromTheFutureIsNotNew(@TempDir Path folder) throws IOException {
     FileStore store = new FileStore(Clock.systemUTC(), warning -> {});

@@ -25,7 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What a member can cause that sends what it wants: three nodes, of which the last is one. */
+/**
+ * Tests the exchange of service records between three nodes, of which the third may send arbitrary messages.
+ */
 class RecordExchangeTest {
   private static final List<String> SERVICES = List.of("shop/web:80", "shop/zoo:80", "shop/zoo:81");
 
@@ -94,7 +96,7 @@ class RecordExchangeTest {
   void sendsAChangeBeforeItSavesAnEarlierOne() {
     first.register("shop/a:80", RecordFleet.service(State.WORKS, true, "", List.of()));
     fleet.pass(Duration.ofMillis(10));
-    fleet.now += 100 * RecordFleet.MILLIS; // Its files are due, its repetition is not.
+    fleet.now += 100 * RecordFleet.MILLIS; // The disk write is due, but the retransmission is not.
     long before = fleet.messages;
     List<Long> sentBeforeDisk = new ArrayList<>();
     first.onDisk(() -> sentBeforeDisk.add(fleet.messages - before));
@@ -118,7 +120,9 @@ class RecordExchangeTest {
     assertThat(first.seesOlderNodes()).isFalse();
   }
 
-  /** Else all would publish the metadata of all their services, as configuration. */
+  /**
+   * Otherwise every node would publish the metadata of all its services as configuration keys.
+   */
   @Test
   void takesNoNodeForAnOlderOneThatIsSlowToStartInALargerFleet() {
     RecordFleet large = new RecordFleet(40, 1);
@@ -159,7 +163,7 @@ class RecordExchangeTest {
     fleet.pass(Duration.ofMinutes(2));
     assertThat(shown(first, third)).isEqualTo(SERVICES);
     assertThat(shown(first, second)).isEqualTo(SERVICES);
-    // Two nodes ask, less and less often.
+    // Two nodes request the service record, with increasing backoff.
     assertThat(fleet.messages - before).isBetween(20L, 100L);
   }
 
@@ -198,7 +202,7 @@ class RecordExchangeTest {
     fleet.pass(Duration.ofSeconds(10));
     assertThat(shown(first, second)).isEqualTo(SERVICES);
 
-    // Others are asked when the node is silent.
+    // Other nodes are asked if the owner does not respond.
     second.stop();
     third.other = message -> answer(first, message, json(record));
     second.set(Node.RECORD, List.of("unknown"));
@@ -272,7 +276,9 @@ class RecordExchangeTest {
     assertThat(shown(first, third)).isEqualTo(SERVICES.subList(1, 3));
   }
 
-  /** Serf shows one of them, then the other. */
+  /**
+   * Serf alternates between the two machines.
+   */
   @Test
   void ofTwoMachinesWithOneNameThatCountsWhichSerfShows() {
     third.leave();

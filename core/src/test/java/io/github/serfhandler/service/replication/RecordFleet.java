@@ -31,26 +31,29 @@ import java.util.function.ToIntBiFunction;
 import java.util.random.RandomGenerator;
 
 /**
- * A simulated fleet: the records are kept by the program itself; agents, network, clock and disks
- * are simulated. Everything happens in the order of its time, on one thread.
- *
- * <p>A view is what Serf's gossip has told some of the nodes: tags arrive there up to a second
- * late. A node with an odd number is in the other half when the network is divided.
+ * A simulated cluster for testing service record replication. The production code maintains the records, while the Serf agents, network, clock and disks are simulated. Events run in time order on one thread.
+ * <p>A view is the member list that Serf's gossip has delivered to a group of nodes. Tags reach a view up to a second late. A network partition separates the odd-numbered nodes from the even-numbered ones.
  */
 final class RecordFleet {
   static final long MILLIS = 1_000_000;
 
   private static final int MAX_VIEWS = 8;
 
-  /** How often nodes look at the members if these do not change. */
+  /**
+   * Interval at which nodes read an unchanged member list, in nanoseconds.
+   */
   private static final long LOOK = 10_000 * MILLIS;
 
-  /** How many services have space in the tags. */
+  /**
+   * The number of services that fit in the tags.
+   */
   private static final int NAMED = 2;
 
   private static final System.Logger LOG = System.getLogger("simulation");
 
-  /** Something that happens at a time; the order is that in which it was planned. */
+  /**
+   * A scheduled action. Actions with the same time run in the order in which they were scheduled.
+   */
   private record Event(long at, long order, Runnable action) implements Comparable<Event> {
     @Override
     public int compareTo(Event other) {
@@ -65,15 +68,21 @@ final class RecordFleet {
   private long order;
   long now = 1;
 
-  /** The part of the packets that get lost. */
+  /**
+   * The fraction of packets that are lost.
+   */
   double loss;
 
-  /** How long a message may need. */
+  /**
+   * Maximum message delay, in nanoseconds.
+   */
   long maxDelay = 2 * MILLIS;
 
   boolean isDivided;
 
-  /** The longest packet that arrives from one node at another; -1 if UDP is blocked. */
+  /**
+   * The size of the largest packet that gets from one node to another, or -1 if UDP is blocked.
+   */
   ToIntBiFunction<Peer, Peer> pathMtu = (from, to) -> Integer.MAX_VALUE;
 
   boolean isTcpBlocked;
@@ -100,7 +109,9 @@ final class RecordFleet {
     events.add(new Event(now + nanos, order++, action));
   }
 
-  /** Lets time pass. */
+  /**
+   * Advances the simulated time and runs all events that become due.
+   */
   void pass(Duration time) {
     long end = now + time.toNanos();
     while (!events.isEmpty() && events.peek().at() <= end) {
@@ -120,7 +131,9 @@ final class RecordFleet {
     return isDivided && one % 2 != other % 2;
   }
 
-  /** The members as some nodes see them. */
+  /**
+   * The member list as a group of nodes sees it.
+   */
   private final class View {
     final int number;
     final Map<String, Member> members = new HashMap<>();
@@ -142,7 +155,7 @@ final class RecordFleet {
       if (peer.status == null || (isFar(number, peer.number) && last == null)) {
         return;
       }
-      // Who is far has failed, with the tags that were seen last.
+      // A node on the other side of a partition appears as failed, with its last known tags.
       Member next =
           isFar(number, peer.number)
               ? new Member(last.name(), last.addr(), last.port(), last.tags(), MemberStatus.FAILED)
@@ -153,7 +166,9 @@ final class RecordFleet {
       }
     }
 
-    /** Each node looks at the members from time to time. */
+    /**
+     * Updates the catalog and makes each node that uses this view read it.
+     */
     private void show() {
       isOld = false;
       catalog = catalog.update(List.copyOf(members.values()));
@@ -163,7 +178,9 @@ final class RecordFleet {
     }
   }
 
-  /** What a node has on its disk. */
+  /**
+   * An in-memory replacement for a node's service record files.
+   */
   private static final class Disk extends RecordFiles {
     private String own = "{}";
     private Runnable onWait = () -> {};
@@ -204,24 +221,36 @@ final class RecordFleet {
     }
   }
 
-  /** A node with an agent, and with serf-handler most of the time. */
+  /**
+   * A simulated node with a Serf agent and, most of the time, a running serf-handler.
+   */
   final class Peer implements RecordExchange.Sender {
     final int number;
     String name;
 
-    /** Receives the messages if no serf-handler runs. */
+    /**
+     * Receives the node's messages while serf-handler is not running.
+     */
     Consumer<JsonObject> other = message -> {};
 
-    /** What its serf-handler has registered. */
+    /**
+     * The services that are registered with the node's serf-handler.
+     */
     final SortedMap<String, RecordedService> services = new TreeMap<>();
 
-    /** The tags that the agent has now. */
+    /**
+     * The current tags of the Serf agent.
+     */
     final Map<String, String> tags = new TreeMap<>();
 
-    /** Null before it joins. */
+    /**
+     * The Serf member status, or null before the node joins.
+     */
     MemberStatus status;
 
-    /** What serf-handler told last. */
+    /**
+     * The services that serf-handler last put into its service record.
+     */
     SortedMap<String, RecordedService> told = new TreeMap<>();
 
     NodeRecords records = new NodeRecords(() -> now);
@@ -230,13 +259,19 @@ final class RecordFleet {
     private long workAt;
     private long nextTag;
 
-    /** Whether an older version runs. */
+    /**
+     * Whether the node runs an older release.
+     */
     boolean isOlder;
 
-    /** Whether a script blocks the event stream of its agent. */
+    /**
+     * Whether a script blocks the event stream of the node's Serf agent.
+     */
     boolean runsScript;
 
-    /** Whether it acts like the release that sends every short message as a packet only. */
+    /**
+     * Whether the node behaves like the release that sends short messages only over UDP.
+     */
     boolean lacksTcpFallback;
 
     private long startedAt;
@@ -268,7 +303,9 @@ final class RecordFleet {
       }
     }
 
-    /** The agent joins, without any tags, and serf-handler starts. */
+    /**
+     * Joins the Serf agent without any tags, and starts serf-handler.
+     */
     void join() {
       status = MemberStatus.ALIVE;
       tags.clear();
@@ -288,7 +325,7 @@ final class RecordFleet {
       nextTag = now;
       startedAt = now;
       later(random.nextLong(300 * MILLIS), this::look);
-      // All versions ask the others for their state when they start.
+      // Every release queries the other nodes for their state at startup.
       isOlder = false;
       RecordExchange started = exchange;
       later(
@@ -300,7 +337,9 @@ final class RecordFleet {
           });
     }
 
-    /** An older version starts instead, which knows neither the messages nor the tag. */
+    /**
+     * Downgrades the node to a release that supports neither service record messages nor the {@code record} tag.
+     */
     void goBack() {
       stop();
       isOlder = true;
@@ -320,12 +359,16 @@ final class RecordFleet {
       }
     }
 
-    /** Returns whether others know that serf-handler has started, and which version it is. */
+    /**
+     * Returns whether other nodes have had time to learn that serf-handler has started, and which release it is.
+     */
     boolean isKnown() {
       return now - startedAt > 60_000 * MILLIS;
     }
 
-    /** Ends serf-handler in the middle of whatever it does. */
+    /**
+     * Stops serf-handler abruptly, as a crash would.
+     */
     void stop() {
       exchange = null;
     }
@@ -334,7 +377,9 @@ final class RecordFleet {
       return exchange;
     }
 
-    /** Sets what runs whenever it waits for its disk. */
+    /**
+     * Sets an action that runs whenever the node waits for its disk.
+     */
     void onDisk(Runnable action) {
       disk.onWait = action;
     }
@@ -343,12 +388,16 @@ final class RecordFleet {
       disk = new Disk();
     }
 
-    /** Gets the disk of another machine. */
+    /**
+     * Replaces the node's disk with a copy of another node's disk.
+     */
     void clone(Peer from) {
       disk = new Disk(from.disk);
     }
 
-    /** Somebody sets tags by hand. */
+    /**
+     * Sets a tag as a user would do manually.
+     */
     void set(String tag, List<String> entries) {
       tags.put(tag, String.join(",", entries));
       gossip();
@@ -379,7 +428,9 @@ final class RecordFleet {
       update();
     }
 
-    /** Tells the others of all services, and sets the tags once in five seconds. */
+    /**
+     * Announces all services to the other nodes, and sets the tags at most once every five seconds.
+     */
     void update() {
       if (exchange == null) {
         return;
@@ -387,7 +438,7 @@ final class RecordFleet {
       told = new TreeMap<>();
       List<String> named = new ArrayList<>();
       List<String> down = new ArrayList<>();
-      for (String entry : entries("svc")) { // Those of others stay.
+      for (String entry : entries("svc")) { // Entries that serf-handler did not create are kept.
         if (!services.containsKey(entry) && !entry.startsWith("shop/")) {
           boolean isDown = entries("down").contains(entry);
           named.add(entry);
@@ -475,7 +526,9 @@ final class RecordFleet {
       }
     }
 
-    /** Gets a message from somebody. */
+    /**
+     * Delivers a message to this node.
+     */
     void receive(JsonObject message) {
       receive(RecordMessage.write(message));
     }

@@ -21,22 +21,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A fleet with random changes, lost and late messages, tags that arrive late or are set by hand, a
- * divided network, nodes that restart, leave, return and join, and older versions. In the end all
- * nodes must show what each one runs.
- *
- * <p>The time grows with the square of the nodes. For 1,000, at six minutes a seed: {@code
- * _JAVA_OPTIONS='-Xmx10g -XX:TieredStopAtLevel=4' mvn -q -pl core -am test
- * -Dtest=RecordSimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dnodes=1000 -Dseeds=2
- * -Dsteps=20 -Dminutes=5}.
+ * Simulates a cluster with random changes, lost and delayed messages, delayed and manually set tags, network partitions, nodes that restart, leave, return and join, and older releases. Eventually every node must show the services that each node runs.
+ * <p>The run time grows with the square of the number of nodes. This command simulates 1,000 nodes and takes six minutes per seed: {@code _JAVA_OPTIONS='-Xmx10g -XX:TieredStopAtLevel=4' mvn -q -pl core -am test -Dtest=RecordSimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dnodes=1000 -Dseeds=2 -Dsteps=20 -Dminutes=5}.
  */
 class RecordSimulationTest {
   private static final int NODES = Integer.getInteger("nodes", 6);
 
-  /** How long nothing changes before the nodes are compared. */
+  /**
+   * The quiet period before the nodes are compared.
+   */
   private static final Duration REST = Duration.ofMinutes(Integer.getInteger("minutes", 120));
 
-  /** Does not fit into a packet. */
+  /**
+   * A text that does not fit into a packet.
+   */
   private static final String LONG =
       new Random(1).ints(1_500, 'a', 'z').mapToObj(Character::toString).collect(joining());
 
@@ -59,7 +57,7 @@ class RecordSimulationTest {
       for (int i = 0; i < 3; i++) {
         change(peer);
       }
-      if (peer.number % 5 < 4) { // The others join later.
+      if (peer.number % 5 < 4) { // The other nodes join later.
         peer.join();
       }
     }
@@ -79,7 +77,9 @@ class RecordSimulationTest {
     check();
   }
 
-  /** The first steps have each kind of change once. */
+  /**
+   * Makes one change. The first steps cover each kind of change once, and later steps are random.
+   */
   private void change(int step) {
     Peer peer = fleet.peers.get(random.nextInt(NODES));
     int what = step <= 10 ? 10 - step : random.nextInt(60);
@@ -144,8 +144,7 @@ class RecordSimulationTest {
   }
 
   /**
-   * Compares what all nodes show of each. Where serf-handler does not run, what one knows of the
-   * record that the tags name, all must know.
+   * Checks that all nodes show the same services for each node. For a node on which serf-handler is not running, all nodes must have the service record that its tags refer to if any node has it.
    */
   private void check() {
     List<Peer> running =

@@ -129,7 +129,8 @@ class SerfKeyTest {
   @Test
   void reportsAFileThatCannotBeDeleted() throws IOException {
     Path file = folder.resolve(".serf-handler/serf-key.json");
-    Path obstacle = Files.createDirectories(file.resolve("obstacle")); // Stops root, too.
+    // A non-empty directory makes the deletion fail even for root.
+    Path obstacle = Files.createDirectories(file.resolve("obstacle"));
     migrate();
     assertThat(key.problems())
         .singleElement()

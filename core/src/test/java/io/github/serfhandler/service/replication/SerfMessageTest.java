@@ -14,7 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SerfMessageTest {
-  /** Real agents accept these bytes; {@code DirectMessagesIT} sends such ones. */
+  /**
+   * A message that real Serf agents accept. {@code DirectMessagesIT} sends messages of this form.
+   */
   private static final String ACCEPTED =
       "04" // A query.
           + "85a54c54696d65cf000000000000002a" // LTime 42.

@@ -16,7 +16,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Two simulated nodes on networks that drop UDP packets. All times are simulated. */
+/**
+ * Tests the TCP fallback with two simulated nodes on networks that drop UDP packets. All times are simulated.
+ */
 class TcpFallbackTest {
   private final RecordFleet fleet = new RecordFleet(2, 1);
   private final Peer owner = fleet.peers.get(0);
@@ -48,7 +50,9 @@ class TcpFallbackTest {
     fleet.pathMtu = (from, to) -> -1;
   }
 
-  /** A record of 5 services fits a packet, and a record of 100 does not. */
+  /**
+   * A service record with 5 services fits in a packet, and one with 100 does not.
+   */
   @ParameterizedTest
   @CsvSource({"both,5", "both,100", "requests,5", "requests,100", "responses,5", "responses,100"})
   void recordsAndChangesArriveWithoutUdp(String blocked, int services) {
@@ -60,7 +64,7 @@ class TcpFallbackTest {
         List.of(Duration.ofSeconds(2), Duration.ofMinutes(3), Duration.ofHours(2))) {
       fleet.pass(idle);
       register(10);
-      assertCompleteAfter(Duration.ofMillis(20)); // Long before the tags arrive.
+      assertCompleteAfter(Duration.ofMillis(20)); // The change arrives long before the tags do.
     }
   }
 

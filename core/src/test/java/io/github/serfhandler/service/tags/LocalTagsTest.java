@@ -20,7 +20,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Changes tags while another process has the lock of a user without a configuration directory. */
+/**
+ * Tests tag changes while another process holds the lock that applies to a user without a configuration directory.
+ */
 class LocalTagsTest {
   private static final String TMP = "java.io.tmpdir";
 

@@ -27,7 +27,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TagPlanTest {
   private static final Set<String> NOTHING = Set.of();
 
-  /** Tags that change as the plans say. */
+  /**
+   * A fake Serf agent that applies each plan to its tags.
+   */
   private static final class Agent {
     ServiceTags tags;
     ManagedTags own = ManagedTags.NONE;
@@ -77,7 +79,9 @@ class TagPlanTest {
         /* isTrusted= */ !entry.contains("/open") && !entry.startsWith("crm/"));
   }
 
-  /** Returns the tags with another one, so that only so many bytes are free. */
+  /**
+   * Returns the tags plus a filler tag that leaves exactly {@code free} bytes.
+   */
   private static Map<String, String> full(int free, Map<String, String> tags) {
     Map<String, String> all = new TreeMap<>(tags);
     all.put("large", "x".repeat(100));
@@ -85,7 +89,9 @@ class TagPlanTest {
     return all;
   }
 
-  /** Reads {@code shop/web:80 shop/api:81!}; the mark stands for a service that is down. */
+  /**
+   * Parses a list such as {@code shop/web:80 shop/api:81!}, where {@code !} marks a service that is down.
+   */
   private static Map<String, State> wanted(String text) {
     Map<String, State> wanted = new LinkedHashMap<>();
     for (String entry : text.split(" ")) {
@@ -106,7 +112,7 @@ class TagPlanTest {
     assertThat(agent.all())
         .isEqualTo(Map.of("role", "web", "products", "shop:crm", "svc", "crm/api:81,"));
     agent.update(Map.of(), NOTHING);
-    // Its configuration must be there when an application that was stopped registers again.
+    // The products are kept, so that a stopped application finds its configuration when it registers again.
     assertThat(agent.all()).isEqualTo(Map.of("role", "web", "products", "shop:crm", "svc", ","));
   }
 
@@ -121,7 +127,9 @@ class TagPlanTest {
     assertThat(agent.all()).isEqualTo(Map.of("products", "shop", "svc", "shop/web:80,"));
   }
 
-  /** Otherwise two new ones that fail would count as "all are down, so use them all". */
+  /**
+   * Otherwise two new instances that fail would be put in rotation by fail-open.
+   */
   @Test
   void marksServicesUntilTheyHaveWorkedOnce() {
     Agent agent = new Agent(Map.of("products", "shop", "svc", "shop/web:80"));
@@ -135,7 +143,7 @@ class TagPlanTest {
     agent.update(wanted("shop/api:81 shop/db:82!"), NOTHING);
     assertThat(agent.all()).doesNotContainKey("starting").containsEntry("down", "shop/db:82");
     agent.tags = new ServiceTags(Map.of("products", "shop"));
-    agent.own = ManagedTags.parse(agent.own.json()); // As after a restart of the machine.
+    agent.own = ManagedTags.parse(agent.own.json()); // Simulate a reboot.
     agent.update(wanted("shop/api:81! shop/db:82!"), NOTHING);
     assertThat(agent.all()).doesNotContainKey("starting");
   }
@@ -231,7 +239,8 @@ class TagPlanTest {
     agent.update(
         wanted("shop/new-a:1 shop/new-b:2 shop/new-c:3 shop/new-d:4 shop/new-e:5 shop/new-f:6"),
         NOTHING);
-    assertThat(agent.problem) // The reason must not be cut on its way to other nodes.
+    // The reason must be short enough to reach other nodes without truncation.
+    assertThat(agent.problem)
         .startsWith("cannot announce shop/new-c:3, shop/new-d:4 and 2 more: the tags of this node");
   }
 
@@ -264,7 +273,9 @@ class TagPlanTest {
         .endsWith("; replace the tags shop.db.service_port... by svc=shop/db:5432");
   }
 
-  /** Another instance of the service has crashed before, and its registration is left. */
+  /**
+   * Another instance of the service crashed earlier and left its registration behind.
+   */
   @Test
   void aFailedInstanceGivesWayToOneThatWorks() {
     Agent agent = new Agent(full(66, Map.of("products", "shop")));
@@ -279,7 +290,9 @@ class TagPlanTest {
     assertThat(agent.problem).isEmpty();
   }
 
-  /** As after a night of crashes: the container that works has to be seen. */
+  /**
+   * Even after many crashes have filled the tags, the healthy container must be announced.
+   */
   @Test
   void whatFailsGivesWayToWhatWorks() {
     Agent agent = new Agent(full(66, Map.of("products", "shop")));
@@ -294,7 +307,9 @@ class TagPlanTest {
     assertThat(agent.problem).isEmpty();
   }
 
-  /** What any local user can register takes no space from others. */
+  /**
+   * Services that any local user can register must not take tag space from other services.
+   */
   @Test
   void whatAnybodyHasRegisteredGivesWayToTheSettings() {
     Agent agent = new Agent(full(55, Map.of("products", "shop")));
@@ -332,7 +347,9 @@ class TagPlanTest {
     }
   }
 
-  /** Nobody may see a service that is out of use as one that works, whatever else the tags have. */
+  /**
+   * Checks that a service that is out of rotation never appears healthy, whatever else the tags contain.
+   */
   private static void requireAnnounced(
       Agent agent, Map<String, String> before, Set<String> drained, String entry, State state) {
     List<ServiceRegistration> seen = agent.tags.services(entry);

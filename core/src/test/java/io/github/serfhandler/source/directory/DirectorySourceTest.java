@@ -31,7 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The times of the listings in seconds. */
+/**
+ * Tests {@code DirectorySource} with a manual clock. The times of listings are given in seconds.
+ */
 class DirectorySourceTest {
   @TempDir Path temp;
 
@@ -42,7 +44,9 @@ class DirectorySourceTest {
 
   /** Records a listing. */
   private static final class Feed implements SourceFeed {
-    /** The values of all listings, as known to a follower of the source. */
+    /**
+     * The values accumulated over all listings, as a watcher of the source would know them.
+     */
     final Map<String, String> known = new TreeMap<>();
 
     final List<String> lines = new ArrayList<>();
@@ -134,12 +138,13 @@ class DirectorySourceTest {
     for (int i = 0; i < 2100; i++) {
       write("shop/k" + i + ".json", "{}");
     }
-    int old = listAt(0).size(); // Written more than 2 s ago.
+    int old = listAt(0).size(); // These files were written more than 2 s ago.
     assertThat(listAt(2)).hasSize(2100 - old);
     for (int i = 0; i < 2100; i += 300) {
       write("shop/k" + i + ".json", "{\"a\":1}");
     }
-    for (int second = 3; second < 16; second++) { // 11 to look at all files, then two of quiet.
+    // It takes 11 s to check all files, plus a quiet period of 2 s.
+    for (int second = 3; second < 16; second++) {
       changed.addAll(listAt(second));
       assertThat(feed.present).hasSize(2100);
     }
@@ -212,7 +217,7 @@ class DirectorySourceTest {
     Files.move(away, root.resolve("shop"));
     assertThat(listAt(17)).isEmpty();
     assertThat(feed.present).hasSize(20);
-    // As git updates a directory: it deletes the old files, then writes the new ones one by one.
+    // Update the directory as git does: delete the old files, then write the new ones one by one.
     delete(root.resolve("shop"));
     assertThat(listAt(20)).isEmpty();
     for (int i = 0; i < 19; i++) {
@@ -359,7 +364,7 @@ class DirectorySourceTest {
     FileTime time = Files.getLastModifiedTime(file);
     listAt(0);
     listAt(2);
-    // In place, as "cp -a" and "rsync --inplace --times" do.
+    // Rewrite the file in place, as "cp -a" and "rsync --inplace --times" do.
     Files.setLastModifiedTime(write("shop/db.json", "{\"a\":3}"), time);
     listAt(3);
     assertThat(listAt(5)).containsExactly("shop/db JSON {\"a\":3}");
@@ -524,7 +529,7 @@ class DirectorySourceTest {
     write("shop/db.json", "{}");
     listAt(0);
     assertThat(listAt(2)).containsExactly("shop/db JSON {}");
-    // In directories whose names are remembered.
+    // Add files to directories whose listings are cached.
     write("shop/web.json", "{\"n\":1}");
     write("pictures/sizes.json", "{}");
     listAt(3);
@@ -547,7 +552,7 @@ class DirectorySourceTest {
     listAt(0);
     listAt(2);
     assertThat(feed.known).hasSize(5);
-    // More than the maximum: new files of the largest product wait, all others are followed.
+    // Above the maximum, new files of the largest product are held back, and all other files are still synced.
     write("fixtures/a.json", "{}");
     write("fixtures/k1.json", "{\"n\":2}");
     write("shop/db.json", "{}");

@@ -19,7 +19,7 @@ class FolderWatchTest {
     try (FolderWatch watch = new FolderWatch()) {
       assertThat(watch.written()).isEmpty();
       watch.add(List.of(folder));
-      watch.add(List.of(folder)); // As after each listing.
+      watch.add(List.of(folder)); // The directory is added again after each listing.
       Files.writeString(file, "{\"port\":1}");
       await().until(() -> watch.written().equals(Set.of(file)));
       Files.writeString(file, "{\"port\":2}");

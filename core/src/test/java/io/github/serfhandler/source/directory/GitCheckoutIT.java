@@ -26,14 +26,20 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Follows checkouts of the real git, which the commands of {@code config-pull.service} pull. */
+/**
+ * Tests watching real git checkouts that are updated with the commands of {@code config-pull.service}.
+ */
 class GitCheckoutIT {
   private static final Path UNIT = Path.of("..", "examples", "directory", "config-pull.service");
 
-  /** Files of more than 8 KiB cannot be written, with the same traces as on a full disk. */
+  /**
+   * A shell prefix that makes writes beyond 8 KiB fail, which leaves the same partial files as a full disk.
+   */
   private static final String FULL_DISK = "trap '' XFSZ; ulimit -f 16; ";
 
-  /** The same, but git is killed when it tries. */
+  /**
+   * A shell prefix that kills git when it writes a file beyond 8 KiB.
+   */
   private static final String KILLED = "ulimit -f 16; ";
 
   @TempDir Path temp;
@@ -44,10 +50,14 @@ class GitCheckoutIT {
   private DirectorySource source = new DirectorySource(checkout);
 
   private static final class Feed implements SourceFeed {
-    /** What a follower of the source knows. */
+    /**
+     * The values as a watcher of the source would know them.
+     */
     final Map<String, String> values = new TreeMap<>();
 
-    /** The keys of each listing that reported some. */
+    /**
+     * The keys of each listing that reported at least one key.
+     */
     final List<List<String>> reports = new ArrayList<>();
 
     Checkout checkout = new Checkout("", "", 0, "", "");
@@ -104,7 +114,9 @@ class GitCheckoutIT {
     run("cd work; git add -A; git commit -q -m '" + message + "'; git push -q -u origin HEAD");
   }
 
-  /** Runs commands and returns their status and what they print. */
+  /**
+   * Runs shell commands and returns their exit status and output.
+   */
   private String run(String commands) throws Exception {
     ProcessBuilder builder = new ProcessBuilder("sh", "-c", commands);
     builder.directory(temp.toFile()).redirectErrorStream(true);
@@ -119,7 +131,9 @@ class GitCheckoutIT {
     return process.waitFor() + " " + output;
   }
 
-  /** Does what systemd does with the unit, until a command fails. */
+  /**
+   * Runs the unit's commands as systemd would, stopping at the first failure.
+   */
   private String pull(String before) throws Exception {
     for (String line : Files.readAllLines(UNIT)) {
       if (line.matches("ExecStart(Pre)?=.*")) {
@@ -134,7 +148,9 @@ class GitCheckoutIT {
     return "";
   }
 
-  /** A value that does not fit on a full disk, and is valid when it is cut off. */
+  /**
+   * Returns a value that does not fit on the simulated full disk and is still valid when truncated.
+   */
   private static String large(String first) {
     return IntStream.range(1000, 1999)
         .mapToObj(i -> "o" + i + ": a value\n")
@@ -254,7 +270,9 @@ class GitCheckoutIT {
     assertThat(feed.checkout.problem()).startsWith("git has fetched commit ");
   }
 
-  /** A value of 4,096 bytes, which is what a full disk can leave of a larger one. */
+  /**
+   * Returns a value of 4,096 bytes, the size to which a full disk can truncate a larger file.
+   */
   private static String block(String value) {
     return "host: " + value + "\n" + "#".repeat(4096 - 8 - value.length()) + "\n";
   }

@@ -69,7 +69,7 @@ class EtcdAuthIT {
     }
     etcd.allow("shop", "read", "/config/blog/");
     try (FollowRun run = new FollowRun(settings).awaitListings(1)) {
-      // With more permissions it counts as another store, so no key is missing.
+      // With more permissions, etcd is treated as a different source, so no key is reported as missing.
       assertThat(run.listings.get(0).store()).isNotEqualTo(before);
       etcd.put("/config/blog/db", "{\"n\":3}");
       run.awaitValue("{\"n\":3}");
@@ -91,7 +91,7 @@ class EtcdAuthIT {
       FollowRun.await(() -> run.values().containsKey("mail/db"));
       etcd.ctl("role", "revoke-permission", "--prefix", "crm", "/config/crm/");
       FollowRun.await(() -> !run.values().containsKey("crm/db"));
-      // With other permissions it counts as another store, so nothing counts as deleted.
+      // With different permissions, etcd is treated as a different source, so no key is treated as deleted.
       assertThat(run.listings.stream().map(SourceListing::store).distinct()).hasSize(3);
       etcd.allow("crm", "read", "/config/");
       FollowRun.await(() -> run.values().containsKey("app/main"));
@@ -108,7 +108,7 @@ class EtcdAuthIT {
   void logsInAgainIfTheTokenIsInvalid() throws Exception {
     try (EtcdSource source = FollowRun.source(settings("reads", "secret1", "/config"))) {
       assertThat(source.read(new Key("app", "main"))).isPresent();
-      // The server keeps tokens in memory.
+      // etcd keeps tokens in memory, so a restart invalidates them.
       etcd.restart();
 
       assertThat(source.read(new Key("app", "main"))).isPresent();

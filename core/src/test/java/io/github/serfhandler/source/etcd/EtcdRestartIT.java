@@ -35,7 +35,7 @@ class EtcdRestartIT {
           .noneMatch(line -> line.contains("chunked"))
           .noneMatch(line -> line.contains("watching") && line.contains("is that the client port"));
 
-      // A server that hangs.
+      // Make the server hang.
       int failures = run.failures.size();
       etcd.pause();
       FollowRun.await(() -> run.failures.size() > failures);

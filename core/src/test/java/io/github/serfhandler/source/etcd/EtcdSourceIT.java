@@ -22,7 +22,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** All tests use one etcd with different keys. */
+/**
+ * Tests {@code EtcdSource} with a real etcd. All tests share one server and use different keys.
+ */
 @Timeout(600)
 class EtcdSourceIT {
   @TempDir static Path folder;
@@ -31,7 +33,7 @@ class EtcdSourceIT {
   @BeforeAll
   static void start() {
     etcd = EtcdNode.in(folder);
-    // So that a value can be longer than an answer.
+    // Raise the limit so that a value can exceed the maximum response size.
     etcd.start(EtcdOptions.DEFAULT.withFlag("--max-request-bytes=4194304"));
   }
 
@@ -76,7 +78,7 @@ class EtcdSourceIT {
           .containsExactly("app/key1", "app/key2", "a/x", "a/y");
       assertThat(changes.get(0).revision()).isEqualTo(run.listings.get(0).revision() + 1);
       assertThat(changes.get(1).isDeletion()).isTrue();
-      // In one answer, which may also have the changes before.
+      // The changes of a transaction arrive in one response, which may also contain earlier changes.
       assertThat(run.changes.get(run.changes.size() - 1))
           .as("a transaction")
           .endsWith(changes.get(2), changes.get(3));
@@ -126,7 +128,7 @@ class EtcdSourceIT {
     for (String key : List.of("a", "b", "c")) {
       EtcdWriter.put(etcd.endpoint(), "/big/app/" + key, mebibyte);
     }
-    // Longer than the maximum answer.
+    // This value exceeds the maximum response size.
     EtcdWriter.put(etcd.endpoint(), "/big/app/f", "x".repeat(3 * 1024 * 1024));
     EtcdWriter.put(etcd.endpoint(), "/big/app/1" + mebibyte, "{}");
     EtcdWriter.put(etcd.endpoint(), "/big/app/2" + mebibyte + "x".repeat(700 * 1024), "{}");

@@ -20,8 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.function.UnaryOperator;
 
 /**
- * A server with answers that a real etcd does not give. By default it has one key at revision 5 and
- * a watch without changes.
+ * A fake etcd gateway that can send responses that a real etcd would not. By default it has one key at revision 5 and a watch without changes.
  */
 final class FakeGateway implements AutoCloseable {
   static final String HEADER = "\"header\":{\"cluster_id\":\"7\",\"revision\":\"5\"}";
@@ -56,17 +55,21 @@ final class FakeGateway implements AutoCloseable {
     return URI.create("http://127.0.0.1:" + server.getAddress().getPort());
   }
 
-  /** Sets the answer to ranges. */
+  /**
+   * Sets the response to range requests.
+   */
   void range(String json) {
     answer("/v3/kv/range", 200, json);
   }
 
-  /** Sets the answer to each range; one that contains {@code "error"} is sent as an error. */
+  /**
+   * Sets a function that computes the response to each range request. A response whose first JSON field is {@code error} is sent with status 400.
+   */
   void onRange(UnaryOperator<String> answers) {
     on(
         "/v3/kv/range",
         exchange -> {
-          // There is one request at a time.
+          // Only one request is in progress at a time, so this is the last one recorded.
           String request =
               requests.stream()
                   .filter(one -> one.startsWith("/v3/kv/range "))
@@ -78,7 +81,9 @@ final class FakeGateway implements AutoCloseable {
         });
   }
 
-  /** Sets the answer for a path. */
+  /**
+   * Sets the response for a path.
+   */
   void answer(String path, int status, String body) {
     on(
         path,
@@ -89,7 +94,9 @@ final class FakeGateway implements AutoCloseable {
         });
   }
 
-  /** Sets the answer to a watch, and whether the connection then stays open without data. */
+  /**
+   * Sets the response to a watch request, and whether the connection then stays open without data.
+   */
   void stream(String text, boolean open) {
     on(
         "/v3/watch",
@@ -114,7 +121,9 @@ final class FakeGateway implements AutoCloseable {
     hold(ended);
   }
 
-  /** Waits for something that the test does. */
+  /**
+   * Waits until the test releases the latch.
+   */
   void hold(CountDownLatch until) {
     try {
       until.await();

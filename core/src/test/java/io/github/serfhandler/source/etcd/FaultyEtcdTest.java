@@ -27,7 +27,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests invalid answers, which a real etcd does not give. */
+/**
+ * Tests invalid responses, which a real etcd does not send.
+ */
 @Timeout(600)
 class FaultyEtcdTest {
   private static final SourceListing LISTED = new SourceListing("cluster 7", 5, true);
@@ -119,7 +121,9 @@ class FaultyEtcdTest {
     assertFails().hasMessageContaining("more than 2097152 bytes came");
   }
 
-  /** The client closes the connection; the limit applies only if it does not. */
+  /**
+   * Writes data until the client closes the connection. The loop limit applies only if the client does not.
+   */
   private static void writeMuch(OutputStream out) throws java.io.IOException {
     byte[] bytes = new byte[64 * 1024];
     Arrays.fill(bytes, (byte) 'x');
@@ -154,15 +158,15 @@ class FaultyEtcdTest {
   void doesNotListAPartOfTheProductsIfARoleCannotBeRead() {
     etcd.onRange(
         request ->
-            request.contains("\"key\":\"Lw==\"") // All keys.
+            request.contains("\"key\":\"Lw==\"") // This is the request for all keys.
                 ? "{\"error\":\"etcdserver: permission denied\",\"code\":7}"
                 : FakeGateway.RANGE);
     etcd.answer("/v3/auth/user/get", 200, "{\"roles\":[\"app\",\"shop\"]}");
     etcd.on(
         "/v3/auth/role/get",
         exchange -> {
-          etcd.answer("/v3/auth/role/get", 503, ""); // For the second role.
-          // Allows to read /app/.
+          // The request for the second role fails. The first role allows reading /app/.
+          etcd.answer("/v3/auth/role/get", 503, "");
           String role = "{\"perm\":[{\"key\":\"L2FwcC8=\",\"range_end\":\"L2FwcDA=\"}]}";
           exchange.sendResponseHeaders(200, role.length());
           exchange.getResponseBody().write(role.getBytes(StandardCharsets.UTF_8));

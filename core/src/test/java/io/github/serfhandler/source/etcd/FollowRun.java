@@ -23,7 +23,9 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
-/** Follows an etcd on another thread until closed, and records the reported changes. */
+/**
+ * Watches an etcd on another thread until closed, and records the reported changes.
+ */
 final class FollowRun implements AutoCloseable {
   final List<String> failures = new CopyOnWriteArrayList<>();
   final List<SourceListing> listings = new CopyOnWriteArrayList<>();
@@ -52,7 +54,9 @@ final class FollowRun implements AutoCloseable {
     return settings(endpoint, "");
   }
 
-  /** With several prefixes, the first one that has a key counts. */
+  /**
+   * Creates settings for the given prefixes. If several prefixes have the same key, the first takes precedence.
+   */
   static EtcdSettings settings(URI endpoint, String... prefixes) {
     return new EtcdSettings(
         List.of(endpoint),
@@ -171,7 +175,9 @@ final class FollowRun implements AutoCloseable {
     }
   }
 
-  /** Stops it as serf-handler does: first close, then interrupt. */
+  /**
+   * Stops the watch as serf-handler does: it closes the source first, then interrupts the thread.
+   */
   @Override
   public void close() {
     ended.countDown();

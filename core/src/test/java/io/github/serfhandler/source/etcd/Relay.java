@@ -18,10 +18,14 @@ final class Relay implements AutoCloseable {
   private final InetSocketAddress target;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
 
-  /** Connections with a request for a watch. */
+  /**
+   * Connections on which a watch was requested.
+   */
   private final Set<Socket> requested = ConcurrentHashMap.newKeySet();
 
-  /** Open watch streams that the server has begun to answer. */
+  /**
+   * Open watch streams on which the server has started to respond.
+   */
   private final Set<Socket> watches = ConcurrentHashMap.newKeySet();
 
   private final Set<Socket> swallowed = ConcurrentHashMap.newKeySet();
@@ -81,7 +85,9 @@ final class Relay implements AutoCloseable {
     }
   }
 
-  /** {@code far} identifies the connection. */
+  /**
+   * Copies data from one socket to the other. {@code far} is the socket to the server and identifies the connection.
+   */
   private void pass(Socket from, Socket to, Socket far) {
     byte[] buffer = new byte[64 * 1024];
     try (from;

@@ -10,7 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A watch of 3 keys of a shop, the newest of revision 70, listed at revision 100. */
+/**
+ * Tests {@code WatchProgress} with a watch on 3 keys of the product shop. The newest key has revision 70, and the listing was made at revision 100.
+ */
 class WatchProgressTest {
   private static final KeyRange SHOP = KeyRange.below("/shop/");
   private static final KeyRange BLOG = KeyRange.below("/blog/");

@@ -20,7 +20,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A watched directory that yields nothing for a visible reason is reported, and loses no key. */
+/**
+ * Checks that a watched directory that yields no keys for a detectable reason is reported, and that no key is lost.
+ */
 class DirectoryWithoutKeysTest {
   @TempDir Path temp;
 
@@ -49,7 +51,9 @@ class DirectoryWithoutKeysTest {
     Files.writeString(path(relative), text);
   }
 
-  /** Lists until files count as unchanged or deleted, and returns the problems. */
+  /**
+   * Lists repeatedly until files are considered stable or deleted, and returns the problems.
+   */
   private String settle() throws InterruptedException {
     for (int i = 0; i < 3; i++) {
       nanos += TimeUnit.SECONDS.toNanos(10);

@@ -39,7 +39,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A store whose changes go from node to node; the only other node has scripted answers. */
+/**
+ * Tests a source whose changes are published as rolling updates. The only other node sends scripted responses.
+ */
 class RollingSourceTest implements RolloutCoordinator.Host {
   private static final BatchResponse WORKS = new BatchResponse(State.LENT, true, 1, 60, "");
 
@@ -131,7 +133,9 @@ class RollingSourceTest implements RolloutCoordinator.Host {
     }
   }
 
-  /** Otherwise each node restarts its programs once for each key, and all of it takes hours. */
+  /**
+   * Otherwise each node would restart its programs once per key, which could take hours.
+   */
   @Test
   void bringsChangesThatCameTogetherInOneTurnThroughTheNodes() throws Exception {
     try (WatchingNode node = node(DeletePolicy.ON)) {
@@ -151,7 +155,9 @@ class RollingSourceTest implements RolloutCoordinator.Host {
     }
   }
 
-  /** One wrong value must not hold up the others. */
+  /**
+   * One invalid value must not block the other changes.
+   */
   @Test
   void triesChangesAloneThatDoNotWorkTogether() throws Exception {
     try (WatchingNode node = node(DeletePolicy.ON)) {
@@ -172,7 +178,9 @@ class RollingSourceTest implements RolloutCoordinator.Host {
     }
   }
 
-  /** If each attempt takes longer than the pause of the other key, the two would never end. */
+  /**
+   * Otherwise, if each attempt took longer than the other key's retry delay, two failing keys would block the queue forever.
+   */
   @Test
   void whatIsTriedAgainWaitsBehindTheOtherChanges() throws Exception {
     try (WatchingNode node = node(DeletePolicy.ON)) {
@@ -192,7 +200,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
 
             @Override
             public void ended(Update update, Rollout.End how, String reason) {
-              if (!ended.isEmpty()) { // The pause of the one before is over.
+              if (!ended.isEmpty()) { // The retry delay of the previous key has expired.
                 queue.add(ended.get(ended.size() - 1), false, this);
               }
               ended.add(update);

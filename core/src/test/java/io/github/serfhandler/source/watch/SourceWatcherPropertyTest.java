@@ -23,14 +23,14 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Tag;
 
 /**
- * Two watchers publish at the same time from a store that changes, is rebuilt and reports late.
- * Gossip loses messages, and users publish other versions by hand. In the end both nodes have the
- * content of the store.
+ * Checks that two watchers that publish concurrently both end up with the content of their source. The source changes, is rebuilt and reports late, gossip loses messages, and users publish other versions manually.
  */
 class SourceWatcherPropertyTest {
   private static final List<String> KEYS = List.of("shop/a", "shop/b", "search/a");
 
-  /** A watcher and its position in the log of the store. */
+  /**
+   * A watcher and its position in the source's change log.
+   */
   private static final class Watcher {
     final WatchingNode node;
     int read;
@@ -107,7 +107,9 @@ class SourceWatcherPropertyTest {
     watcher.read = store.log().size();
   }
 
-  /** The other watcher receives one key or nothing, because gossip can lose it. */
+  /**
+   * Delivers the newest version of one key, if there is one, to the other watcher. Keys that are not delivered simulate gossip loss.
+   */
   private void gossip(Watcher from, String key) throws InterruptedException {
     Optional<Update> update = from.node.newest(key);
     if (update.isPresent()) {
@@ -137,7 +139,9 @@ class SourceWatcherPropertyTest {
     return Key.parse(key).name();
   }
 
-  /** No more changes. The digests synchronise the nodes, and both compare with the store. */
+  /**
+   * Stops making changes, lets anti-entropy synchronise the nodes, and checks both nodes against the source.
+   */
   private void end() throws Exception {
     for (Watcher watcher : watchers) {
       list(watcher);

@@ -77,7 +77,9 @@ class SourceWatcherTest {
     }
   }
 
-  /** The first version read True and ~ as text, the second one 0755 as a number. */
+  /**
+   * The first release read True and ~ as strings, and the second read 0755 as a number.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -128,7 +130,9 @@ class SourceWatcherTest {
     }
   }
 
-  /** Otherwise an update of this program would change most configuration files. */
+  /**
+   * Otherwise upgrading serf-handler would change most configuration files.
+   */
   @Test
   void leavesWhatAnEarlierVersionHasSortedUntilItChanges() throws Exception {
     MemoryStore unnumbered = new MemoryStore(false);
@@ -267,7 +271,9 @@ class SourceWatcherTest {
     }
   }
 
-  /** The members are in the order of their names with z, and not with a. */
+  /**
+   * The JSON fields are in sorted order with "z", but not with "a".
+   */
   @ParameterizedTest
   @ValueSource(strings = {"z", "a"})
   void aValueThatHasGivenWayStaysAwayWhenTheHistoryDoesNotHaveItAnyMore(String last)
@@ -293,7 +299,9 @@ class SourceWatcherTest {
     }
   }
 
-  /** It has published before it could know what the nodes have. */
+  /**
+   * The new watcher publishes before it can know which versions the other nodes have.
+   */
   @Test
   void aFollowerThatWasSetUpAgainPublishesItsNewerValue() throws Exception {
     MemoryStore old = new MemoryStore(false);
@@ -312,7 +320,9 @@ class SourceWatcherTest {
     }
   }
 
-  /** Two clones of a repository, of which one is pulled later, or was off for weeks. */
+  /**
+   * The sources are two clones of a repository, one of which is pulled later or was offline for weeks.
+   */
   @Test
   void aCopyOfTheStoreThatIsBehindChangesNothing() throws Exception {
     MemoryStore one = new MemoryStore(false);
@@ -336,7 +346,7 @@ class SourceWatcherTest {
         two.put("shop/db", "{\"v\":2}");
         again.list();
         assertThat(again.follower.problems()).isEmpty();
-        two.put("shop/db", "{\"v\":1}"); // Somebody has reverted the commit.
+        two.put("shop/db", "{\"v\":1}"); // A user has reverted the commit.
         again.list();
         exchange(first, again);
         assertThat(first.content("shop/db")).isEqualTo("{\"v\":1}");
@@ -344,7 +354,9 @@ class SourceWatcherTest {
     }
   }
 
-  /** Both clones were published at the same moment, so each node has a first version of its own. */
+  /**
+   * Both clones were published at the same moment, so each node has its own first version.
+   */
   @Test
   void aCopyThatIsBehindSoonAfterTheFirstStartChangesNothing() throws Exception {
     MemoryStore one = new MemoryStore(false);
@@ -485,7 +497,9 @@ class SourceWatcherTest {
     }
   }
 
-  /** With several nodes that follow a store, most changes come from another one first. */
+  /**
+   * If several nodes watch a source, most changes arrive from another node first.
+   */
   @Test
   void setsAValueBackLaterOnlyIfThatRepeatsWithoutAChangeInTheStore() throws Exception {
     store.put("shop/db", "{\"n\":0}");
@@ -819,7 +833,9 @@ class SourceWatcherTest {
     }
   }
 
-  /** Folders that graphical clients make, notes, and files of other programs. */
+  /**
+   * Examples are directories that graphical clients create, notes, and files of other programs.
+   */
   @Test
   void whatIsNoConfigurationIsNamedOnceAndIsNoProblem() throws Exception {
     store.put("shop/a", "{}");
@@ -840,7 +856,8 @@ class SourceWatcherTest {
       store.put("folder/b", "{}");
       node.list();
       assertThat(node.content("folder/b")).isEqualTo("{}");
-      store.put("folder/b", ""); // The nodes have a value, which this does not delete.
+      // The nodes already have a value, and an empty entry does not delete it.
+      store.put("folder/b", "");
       node.list();
       assertThat(node.content("folder/b")).isEqualTo("{}");
       assertThat(node.follower.problems())
@@ -987,7 +1004,9 @@ class SourceWatcherTest {
     }
   }
 
-  /** A rule checks that what a value names exists; both come with one commit. */
+  /**
+   * A rule checks that the key to which a value refers exists, and both keys arrive in one commit.
+   */
   @Test
   void triesRejectedChangesAgainAfterTheKeyThatTheyNeed() throws Exception {
     AtomicBoolean hasDatabase = new AtomicBoolean();
@@ -1009,7 +1028,9 @@ class SourceWatcherTest {
     }
   }
 
-  /** The value of another clone has come before, and a rule here does not accept the next one. */
+  /**
+   * The value from another clone arrived first, and a local rule rejects the next value.
+   */
   @Test
   void triesARejectedChangeOfAClonedDirectoryAgain() throws Exception {
     AtomicBoolean rejects = new AtomicBoolean();

@@ -42,7 +42,9 @@ class SourcesTest {
         public void send(Key key) {}
       };
 
-  /** Nodes of a new product may come later, and a repository has folders for other programs. */
+  /**
+   * The nodes of a new product may join later, and a repository may contain directories for other programs.
+   */
   @Test
   @Tag("slow")
   void aProductThatNobodyHasIsAProblemOnlyIfItsNameIsNearlyKnown(@TempDir Path confDir) {

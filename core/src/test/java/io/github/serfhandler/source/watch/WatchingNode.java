@@ -36,8 +36,7 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
- * A node with a copy of the configuration that follows a store. Its clock is manual and it sends
- * nothing.
+ * A test node that watches a source and has its own copy of the configuration. Its clock is manual and it sends nothing.
  */
 final class WatchingNode implements AutoCloseable {
   final Replica replica;
@@ -54,7 +53,9 @@ final class WatchingNode implements AutoCloseable {
   private final ManualClock clock = ManualClock.create();
   private long now;
 
-  /** How many keys the stores that are followed from now on may have. */
+  /**
+   * The key limit for watchers that are created after this field is set.
+   */
   int maxKeys = KeyLimit.inMemory();
 
   WatchingNode(Path directory, ConfigSource source, DeletePolicy deletes) {
@@ -76,9 +77,8 @@ final class WatchingNode implements AutoCloseable {
   }
 
   /**
-   * Creates a node that publishes changes in turns.
-   *
-   * @param host leads the rollouts; empty to publish to all nodes at once
+   * Creates a node that can publish changes as rolling updates.
+   * @param host coordinates the rolling updates; empty to publish to all nodes at once
    */
   WatchingNode(
       Path directory,
@@ -138,17 +138,23 @@ final class WatchingNode implements AutoCloseable {
     follower = opener.apply(source, List.of());
   }
 
-  /** Follows another store as well, of which the first one is preferred. */
+  /**
+   * Watches an additional source. The first source takes precedence.
+   */
   SourceWatcher follow(ConfigSource other) {
     return opener.apply(other, List.of(follower));
   }
 
-  /** Lists the store. */
+  /**
+   * Lists the source.
+   */
   void list() throws SourceException, InterruptedException {
     Duration unused = follower.follow();
   }
 
-  /** Reports changes, as a store with change notifications does. */
+  /**
+   * Reports changes, as a source with change notifications does.
+   */
   void report(SourceEntry... changes) throws InterruptedException {
     follower.changes().found(List.of(changes));
   }
@@ -173,7 +179,9 @@ final class WatchingNode implements AutoCloseable {
     }
   }
 
-  /** Leads the rollouts until none is left. */
+  /**
+   * Runs the queued rolling updates until none is left.
+   */
   void leadRollouts() throws InterruptedException {
     for (long wait = 0; wait < WorkerThread.NEVER; ) {
       wait = rollouts.orElseThrow().step();
@@ -196,7 +204,9 @@ final class WatchingNode implements AutoCloseable {
     var unused = replica.apply(Update.of(Key.parse(name), version, Optional.empty()), "event");
   }
 
-  /** Receives the newest version of a key from another node, which follows a store. */
+  /**
+   * Receives the newest version of a key from another node that watches a source.
+   */
   void receive(String name, WatchingNode from) throws InterruptedException {
     for (Update update : from.newest(name).stream().toList()) {
       var unused = replica.apply(update, Entry.STORE + "event");

@@ -22,7 +22,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Requests that prove that they know the token, as the dashboard does. */
+/**
+ * Tests requests that prove knowledge of the API token, as the dashboard's requests do.
+ */
 class ApiTokenTest {
   private static final String TOKEN = "open sesame";
 

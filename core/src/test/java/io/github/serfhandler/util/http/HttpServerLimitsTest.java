@@ -27,7 +27,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Clients that are slow, disconnect or send too much, while others need the server. */
+/**
+ * Tests that the server keeps serving while some clients are slow, disconnect or send too much.
+ */
 @Timeout(600)
 class HttpServerLimitsTest {
   private static final Duration LONG = Duration.ofMinutes(10);
@@ -128,7 +130,9 @@ class HttpServerLimitsTest {
     assertServes();
   }
 
-  /** If each queued connection had a waiting time of its own, this test would time out. */
+  /**
+   * If each queued connection got its own timeout, this test would time out.
+   */
   @Test
   @Tag("slow")
   void answersWhileManyClientsKeepSendingHeadersSlowly() throws IOException {
@@ -184,7 +188,7 @@ class HttpServerLimitsTest {
     start(4, SHORT);
     Socket parked = send(WAIT);
     CompletableFuture<ServerResponse> answer = waiting.take();
-    for (int i = 0; i < 3; i++) { // Each one is closed after the timeout.
+    for (int i = 0; i < 3; i++) { // Each of these connections is closed after the timeout.
       awaitClosed(send("GET /large HTTP/1.1\r\nHost: a\r\n\r\n"));
     }
     answer.complete(ServerResponse.text(200, "answer"));
@@ -200,7 +204,7 @@ class HttpServerLimitsTest {
 
   @Test
   void rejectsTheOldestHalfSentBodyIfTheyNeedTooMuchMemory() throws IOException {
-    start(100, LONG, 0); // Room for one body of the maximum size.
+    start(100, LONG, 0); // The limit leaves room for one body of the maximum size.
     String half = "PUT /live HTTP/1.1\r\nHost: a\r\nContent-Length: 600\r\n\r\n" + "x".repeat(300);
     Socket first = send(half);
     await().until(() -> server.slowBytes() == 600);
@@ -242,7 +246,9 @@ class HttpServerLimitsTest {
     assertServes();
   }
 
-  /** As load balancers and pools of connections have them. */
+  /**
+   * Load balancers and connection pools keep many idle connections open.
+   */
   @Test
   @Tag("slow")
   void keepsLittleInMemoryForConnectionsThatStayOpen() throws IOException {

@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A request that overlaps with the shutdown of the server is never told of an internal error. */
+/**
+ * Checks that a request that overlaps with the server's shutdown never gets an internal server error.
+ */
 @Timeout(300)
 class HttpServerShutdownTest {
   private static final int CLIENTS = 8;

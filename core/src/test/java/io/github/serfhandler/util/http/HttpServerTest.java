@@ -54,7 +54,9 @@ class HttpServerTest {
     return CompletableFuture.completedFuture(ServerResponse.text(200, text));
   }
 
-  /** Returns the response to a request with these first lines, as one text. */
+  /**
+   * Sends a request with the given request line and headers, and returns the whole response as a string.
+   */
   private static String send(HttpServer to, String lines) throws IOException {
     try (Socket socket = new Socket(to.address().getAddress(), to.address().getPort())) {
       String head = lines.replace("\n", "\r\n") + "\r\nConnection: close\r\n\r\n";
@@ -99,7 +101,9 @@ class HttpServerTest {
         .endsWith("\r\n\r\n");
   }
 
-  /** As Spring Cloud Consul and node-consul send them. */
+  /**
+   * Spring Cloud Consul and node-consul send percent-encoded slashes.
+   */
   @Test
   void acceptsEncodedSlashes() throws IOException {
     assertThat(get(server, "/v1/kv/config%2Fapplication%2F?recurse"))

@@ -11,12 +11,16 @@ import java.nio.file.Path;
 
 /** Sends requests to a Unix socket. Immutable. */
 public record SocketClient(Path path) {
-  /** Returns the whole response as one text. */
+  /**
+   * Sends a request and returns the whole response as a string.
+   */
   public String send(String method, String uri, String body) throws IOException {
     return send(method, uri, body, "Host: localhost");
   }
 
-  /** Sends another host. */
+  /**
+   * Sends a request with the given {@code Host} header line and returns the whole response.
+   */
   String send(String method, String uri, String body, String host) throws IOException {
     byte[] bytes = body.getBytes(UTF_8);
     String head =

@@ -49,7 +49,7 @@ class SocketTest {
     try (HttpServer server = server(path, Optional.of("token"))) {
       server.openSocket();
       server.start();
-      // Clients have no name to send, and make one up.
+      // Clients of a Unix socket have no host name, so they send arbitrary values.
       for (String host :
           List.of("localhost", "run", "/run/a.sock", "%2Frun%2Fa.sock", "unix:/a.sock", "a:0")) {
         assertThat(new SocketClient(path).send("PUT", "/", "!", "Host: " + host))
@@ -106,7 +106,7 @@ class SocketTest {
       try (Socket one = new Socket(server.address().getAddress(), server.address().getPort());
           SocketChannel other = SocketChannel.open(UnixDomainSocketAddress.of(path))) {
         assertThat(one.isConnected() && other.isConnected()).isTrue();
-        // One of them has to make room.
+        // One of the idle connections must be closed to make room.
         assertThat(new SocketClient(path).send("PUT", "/", "")).contains("served");
       }
     }
@@ -149,7 +149,7 @@ class SocketTest {
     assertThat(users.sender(Files.getOwner(folder), first).trusted()).isTrue();
     assertThat(users.sender(nobody, first)).isEqualTo(new Sender(false, true, "nobody"));
 
-    // In a container with users of its own, the number 65534 stands for all others.
+    // In a container with its own user namespace, UID 65534 represents all unmapped users.
     Files.writeString(mapping, "0 100000 65536\n");
     assertThat(users.sender(nobody, first)).isEqualTo(Sender.UNKNOWN);
   }

@@ -45,15 +45,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP API of {@code agent}, with dashboard and metrics, at a port, a Unix socket or both.
- * Thread-safe. {@link #refresh} opens them, each on its own: while another program has one, the
- * other one works.
+ * The daemon's HTTP API, including the dashboard and metrics, on a TCP port, a Unix socket or both. Thread-safe. {@link #refresh} opens the two independently, so one is available even while another program occupies the other.
  */
 final class ApiService implements PortService {
   private static final System.Logger LOG = NetworkServices.LOG;
   private static final int MAX_BODY_BYTES = 64 * 1024;
 
-  /** How long before its end a certificate should have been renewed. */
+  /**
+   * How long before a certificate expires a warning is reported.
+   */
   private static final Duration RENEWAL = Duration.ofDays(7);
 
   private static final long CERTIFICATE_NANOS = Duration.ofMinutes(1).toNanos();
@@ -71,19 +71,17 @@ final class ApiService implements PortService {
 
   private boolean isRenewed = true;
 
-  /** What is wrong with the certificate. */
   private volatile List<Problem> certificateProblems = List.of();
 
   /**
-   * Creates the API, which does not listen yet.
-   *
-   * @param configuration the keys of this node; closed with this
-   * @param problems what the dashboard shows
-   * @param watch asks other nodes
-   * @param work what this process does, for the dashboard
+   * Creates the API without opening its listeners.
+   * @param configuration the index of this node's keys; closed with this service
+   * @param problems the problems that the dashboard shows
+   * @param watch queries other nodes
+   * @param work supplies this process's status for the dashboard
    * @param statuses see {@link CommandRoutes#add}
-   * @param latest returns the last snapshot; null before the first
-   * @param publisher returns who publishes keys; null while nobody can
+   * @param latest returns the latest snapshot; null before the first one
+   * @param publisher returns the publisher of keys; null while publishing is unavailable
    * @param agent connects to the Serf agent; the caller closes the client
    * @throws IOException if the certificate cannot be used
    */
@@ -207,7 +205,9 @@ final class ApiService implements PortService {
     return found.isEmpty() ? WorkerThread.NEVER : CERTIFICATE_NANOS;
   }
 
-  /** Finds a certificate that is not valid any more, or will not be soon. */
+  /**
+   * Reports a certificate that has expired or will expire soon.
+   */
   private List<Problem> expiry() {
     Instant end =
         settings.get(SettingsTable.API_CERT_FILE).flatMap(TlsFiles::end).orElse(Instant.MAX);
@@ -262,7 +262,7 @@ final class ApiService implements PortService {
 
   @Override
   public void close() {
-    api.close(); // First, so that queries which wait get an answer.
+    api.close(); // Close the API first, so that blocking queries get a response.
     fleet.close();
     registration.close();
     dashboard.close();

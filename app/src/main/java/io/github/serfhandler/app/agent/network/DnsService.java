@@ -20,9 +20,8 @@ final class DnsService implements PortService {
   }
 
   /**
-   * Opens the port.
-   *
-   * @param asked takes each service whose instances are asked for
+   * Opens the port and starts serving.
+   * @param asked receives the name of each service that is queried
    */
   static DnsService start(Settings settings, Metrics metrics, Consumer<String> asked)
       throws IOException {

@@ -29,12 +29,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ports where {@code agent} answers other programs from the last snapshot, also while the Serf
- * agent is away. Thread-safe.
- *
- * <p>They stay open when the settings are read again, unless their own have changed. A thread opens
- * them, and tries again while a port is taken. Without a port there is no thread, and no library is
- * loaded.
+ * The daemon's listeners for the API and DNS, which serve the latest snapshot even while the Serf agent is unavailable. Thread-safe.
+ * <p>A listener stays open across a reload unless its own settings have changed. A background thread opens the listeners and retries while a port is in use. If none is configured, no thread is started and no library is loaded.
  */
 public final class NetworkServices implements SnapshotListener, Replica.Listener, AutoCloseable {
   static final System.Logger LOG = System.getLogger("io.github.serfhandler.network");
@@ -68,12 +64,11 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
       Optional<LocalPublisher> publisher) {}
 
   /**
-   * Creates one without open ports.
-   *
-   * @param services the services of this node, which applications register over the API
-   * @param configuration the configuration that the API shows; closed with this
-   * @param problems what the dashboard shows
-   * @param fleet asks other nodes for the API and the dashboard
+   * Creates the services without opening any port.
+   * @param services this node's services, which applications register through the API
+   * @param configuration the configuration that the API serves; closed with this object
+   * @param problems the problems that the dashboard shows
+   * @param fleet queries other nodes for the API and the dashboard
    */
   public NetworkServices(
       Metrics metrics,
@@ -93,7 +88,9 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     backend = next;
   }
 
-  /** Opens and closes ports as the settings say, soon and on another thread. */
+  /**
+   * Asynchronously opens and closes ports to match the settings.
+   */
   public synchronized void apply(Settings next) {
     settings = next;
     if (worker.isStarted()) {
@@ -103,7 +100,9 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     }
   }
 
-  /** Opens and closes ports as the settings say; returns the nanoseconds until the next attempt. */
+  /**
+   * Opens and closes ports to match the settings, and returns the nanoseconds until the next attempt.
+   */
   private long update() {
     Settings now = settings;
     long next = WorkerThread.NEVER;
@@ -119,7 +118,9 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     ports.forEach(port -> port.service.read(snapshot));
   }
 
-  /** Passes on a user event of the cluster. */
+  /**
+   * Forwards a Serf user event to the services.
+   */
   public void received(UserEvent event) {
     ports.forEach(port -> port.service.received(event));
   }
@@ -157,7 +158,9 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     configuration.close();
   }
 
-  /** A service that one of some settings opens, with the other settings of its group. */
+  /**
+   * One network service, which is enabled by any of its listen settings and configured by its settings group.
+   */
   private final class Port {
     private static final PortService CLOSED = () -> {};
 
@@ -173,7 +176,9 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
       this.places = places;
     }
 
-    /** Returns the first setting that says where the service listens; null if it does not. */
+    /**
+     * Returns the first listen setting that is set; null if the service is disabled.
+     */
     @Nullable Setting<?> place(Settings next) {
       return places.stream().filter(place -> next.get(place).isPresent()).findFirst().orElse(null);
     }
@@ -226,7 +231,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
                   () -> Factories.client(settings))
               : DnsService.start(next, metrics, fleet.reach()::asked);
       service = opened;
-      // The follower may read a newer one meanwhile.
+      // Repeat until stable, because the poller may deliver a newer snapshot meanwhile.
       for (Snapshot shown = null; shown != latest; ) {
         shown = latest;
         if (shown != null) {

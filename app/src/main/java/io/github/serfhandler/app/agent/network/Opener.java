@@ -16,8 +16,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Opens a port or a socket, and tries again while that fails. The log has the first failure with a
- * remedy. Confined to one thread, except {@link #problems}.
+ * Opens a port or a socket, retrying with backoff. The first failure is logged with a remedy. Confined to one thread, except for {@link #problems}.
  */
 final class Opener {
   private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
@@ -28,21 +27,24 @@ final class Opener {
   private boolean isOpen;
   private volatile List<Problem> problems = List.of();
 
-  /** Opens something. */
+  /**
+   * An attempt to open the listener.
+   */
   interface Attempt {
     void run() throws IOException;
   }
 
   /**
-   * Creates one that has opened nothing.
-   *
-   * @param place the setting that says what is opened
+   * Creates an opener that has made no attempt yet.
+   * @param place the setting with the address or path to open
    */
   Opener(Setting<?> place) {
     this.place = place;
   }
 
-  /** Tries to open it, if it is still closed; returns the nanoseconds until the next attempt. */
+  /**
+   * Tries to open the listener unless it is open, and returns the nanoseconds until the next attempt.
+   */
   long open(Settings settings, Attempt attempt) {
     if (isOpen) {
       return WorkerThread.NEVER;
@@ -77,7 +79,9 @@ final class Opener {
     }
   }
 
-  /** Returns why it is closed; nothing if it is open. Any thread may ask. */
+  /**
+   * Returns why the listener could not be opened; empty if it is open. Thread-safe.
+   */
   List<Problem> problems() {
     return problems;
   }

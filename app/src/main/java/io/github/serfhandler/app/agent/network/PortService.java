@@ -7,17 +7,25 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.util.WorkerThread;
 import java.util.List;
 
-/** Answers at one port of {@link NetworkServices}. Its methods must not wait. */
+/**
+ * A service behind one listener of {@link NetworkServices}. Its methods must not block.
+ */
 interface PortService extends SnapshotListener, Replica.Listener, AutoCloseable {
-  /** Gets a user event of the cluster. */
+  /**
+   * Receives a Serf user event.
+   */
   default void received(UserEvent event) {}
 
-  /** Reads changed files again; returns the nanoseconds until the next time. */
+  /**
+   * Rereads changed files, and returns the nanoseconds until the next refresh.
+   */
   default long refresh() {
     return WorkerThread.NEVER;
   }
 
-  /** Returns what is wrong with it. Any thread may ask. */
+  /**
+   * Returns this service's problems. Thread-safe.
+   */
   default List<Problem> problems() {
     return List.of();
   }

@@ -44,7 +44,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that print what the tags of the members say: services and nodes. Stateless. */
+/**
+ * The {@code services} and {@code nodes} commands, which print the cluster's catalog. Stateless.
+ */
 public final class CatalogCommands {
   private static final String HELD = "held";
   private static final String DOWN = "down";
@@ -59,7 +61,7 @@ public final class CatalogCommands {
   }
 
   /**
-   * An instance of a service, and the status of its node, {@code held} or {@code down}. Immutable.
+   * A service instance with its status, which is its node's status, {@code held} or {@code down}. Immutable.
    */
   record Row(String product, String service, Instance instance, String status) {
     private static final Comparator<Row> ORDER =
@@ -77,11 +79,12 @@ public final class CatalogCommands {
 
   private static int services(Invocation invocation) {
     Settings settings = invocation.settings();
-    // Only flags ask for the view of one node; the products of a file are this node's own.
+    // Only flags select one node's view; products in the settings file just describe this node.
     boolean isView =
         settings.origin(SettingsTable.PRODUCTS).source() == Origin.Source.FLAG
             || settings.origin(SettingsTable.OBSERVE).source() == Origin.Source.FLAG;
-    boolean isJson = invocation.value(Rows.FORMAT); // A table has no space for what is registered.
+    // Registered metadata is included only in JSON, because a table has no room for it.
+    boolean isJson = invocation.value(Rows.FORMAT);
     try (SerfClient client = Factories.client(settings)) {
       Catalog members = Factories.records(settings).apply(Catalog.of(client.members()));
       Catalog catalog =
@@ -121,7 +124,8 @@ public final class CatalogCommands {
       table(rows, catalog, reasons(rows, client, invocation.settings()), isJson).print(invocation);
       if (!isJson && !isView) {
         invocation.out().flush();
-        counts(rows, catalog).forEach(invocation::note); // Scripts read the table.
+        // Print the summary on standard error, because scripts read the table.
+        counts(rows, catalog).forEach(invocation::note);
         Set<String> shown = new HashSet<>();
         rows.forEach(row -> shown.add(row.product() + "/" + row.service()));
         List<Problem> unreached =
@@ -133,7 +137,9 @@ public final class CatalogCommands {
     return ExitStatus.DONE;
   }
 
-  /** Returns a line for each problem, the worst first; those of several nodes in one. */
+  /**
+   * Returns one line for each problem, the most severe first. A problem shared by several nodes takes one line.
+   */
   public static List<String> lines(List<Problem> problems) {
     ProblemList list = new ProblemList(Clock.systemUTC());
     list.others("users", () -> problems);
@@ -145,7 +151,9 @@ public final class CatalogCommands {
         .toList();
   }
 
-  /** Returns a line for each service of these rows that has instances out of use. */
+  /**
+   * Returns one line for each service in these rows that has instances out of rotation.
+   */
   static List<String> counts(List<Row> rows, Catalog catalog) {
     Map<String, Integer> held = new HashMap<>();
     for (Row row : rows) {
@@ -164,7 +172,9 @@ public final class CatalogCommands {
     return lines;
   }
 
-  /** Returns one line for each product of the flags that the cluster does not have. */
+  /**
+   * Returns one line for each product named by the flags that does not exist in the cluster.
+   */
   private static List<String> unknownProducts(Settings settings, Catalog catalog) {
     List<String> known = List.copyOf(catalog.products());
     Set<String> named = new TreeSet<>(settings.get(SettingsTable.PRODUCTS).orElse(List.of()));
@@ -179,7 +189,9 @@ public final class CatalogCommands {
         .toList();
   }
 
-  /** Returns a hint at the product or service that was probably meant, or an empty text. */
+  /**
+   * Suggests the product or service that the user probably meant; empty if none is similar.
+   */
   private static String hint(String wanted, List<Row> rows) {
     Set<String> names = new TreeSet<>();
     for (Row row : rows) {
@@ -193,7 +205,9 @@ public final class CatalogCommands {
     return Nearest.hint(wanted, List.copyOf(names));
   }
 
-  /** Asks the nodes of the services that are down why they are. */
+  /**
+   * Queries the nodes of the instances that are down for the reasons.
+   */
   private static DownReasons reasons(List<Row> rows, SerfClient client, Settings settings) {
     Set<String> nodes = new HashSet<>();
     for (Row row : rows) {
@@ -205,9 +219,8 @@ public final class CatalogCommands {
   }
 
   /**
-   * Returns every service of every node in any state, and the held instances of forgotten nodes.
-   *
-   * @param oldest older losses are ignored: their hold time is over
+   * Returns every service of every node in any state, plus the held instances of nodes that Serf has forgotten.
+   * @param oldest losses before this time are ignored, because their hold time has expired
    */
   static List<Row> rows(Catalog catalog, GuardState memory, Instant oldest) {
     Map<String, Row> held = new HashMap<>();
@@ -233,8 +246,7 @@ public final class CatalogCommands {
   }
 
   /**
-   * Returns the rows; those that are down have a reason, a column that others do without.
-   *
+   * Builds the result table. It has a reason column only if an instance is down or labels are included.
    * @param withLabels whether to add the tags and metadata that applications have registered
    */
   static Rows table(List<Row> rows, Catalog catalog, DownReasons reasons, boolean withLabels) {
@@ -291,7 +303,9 @@ public final class CatalogCommands {
     return ExitStatus.DONE;
   }
 
-  /** Returns the nodes; services and problems are only counted for a table. */
+  /**
+   * Builds the node list. JSON lists each node's services and problems, whereas a table only counts them.
+   */
   static Rows nodes(Catalog catalog, boolean isJson) {
     Rows rows =
         new Rows("name", "addr", "status", "roles", "products", "services", DOWN, "problems");

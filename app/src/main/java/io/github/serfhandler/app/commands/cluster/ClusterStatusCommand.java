@@ -31,7 +31,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** {@code status}: whether all is well in the cluster, or what is wrong. Confined to one thread. */
+/**
+ * {@code status}: prints whether the cluster is healthy, and otherwise its problems. Confined to one thread.
+ */
 public final class ClusterStatusCommand {
   private static final Setting<Boolean> WATCH =
       Setting.ofSwitch("--watch", "go on, and print the result again when it changes");
@@ -47,14 +49,20 @@ public final class ClusterStatusCommand {
   private static final Duration NEXT_LOOK = Duration.ofSeconds(1);
   private static final int WIDTH = 80;
 
-  /** Before what follows the severity. */
+  /**
+   * Indentation of the text beside the severity column.
+   */
   private static final String INDENT = " ".repeat(10);
 
-  /** A command at the end of a remedy, which stays in one piece. */
+  /**
+   * Matches a command at the end of a remedy, which must not be wrapped.
+   */
   private static final Pattern COMMAND =
       Pattern.compile("(?:^|: )((?:serf-handler|serf|systemctl) .*)$");
 
-  /** Serf alone does not say whether all is well. */
+  /**
+   * Reported if no node runs serf-handler, because Serf alone cannot tell whether the cluster is healthy.
+   */
   private static final Problem NO_HANDLER =
       Problem.warning(ProblemCode.NO_DAEMONS, "serf-handler runs on none of the nodes")
           .because("nobody checks the services, or updates files and configuration")
@@ -85,7 +93,7 @@ public final class ClusterStatusCommand {
     StartingAgent.await(invocation.settings(), agent);
     boolean isWaiting = invocation.value(WAIT) && !invocation.value(WATCH);
     @Nullable ClusterReport awaited = isWaiting ? awaitWell() : null;
-    // After the wait: during an update it starts only then.
+    // Check after the wait, because during an upgrade the daemon starts only in the meantime.
     if (!agent.isRunning()) {
       invocation.note(agent.absence());
     }
@@ -111,7 +119,9 @@ public final class ClusterStatusCommand {
     return ExitStatus.DONE;
   }
 
-  /** Returns the last report, when all has been well for a while, or the time is over. */
+  /**
+   * Polls until the cluster has been healthy long enough or the timeout expires, and returns the last report.
+   */
   private ClusterReport awaitWell() throws InterruptedException {
     StopSignal stop = StopSignal.install();
     long begin = System.nanoTime();
@@ -142,9 +152,9 @@ public final class ClusterStatusCommand {
       if (isOneLine) {
         invocation.settings().problems().forEach(invocation::warn);
         if (e instanceof SerfAuthException) {
-          throw e; // The program adds where to put the key.
+          throw e; // Cli adds a hint about where to put the key.
         }
-        throw new FailedException(reason(e), e); // One line on standard error.
+        throw new FailedException(reason(e), e); // Reported as one line on standard error.
       }
       List<Problem> problems = new ArrayList<>(wrongSettings(List.of()));
       problems.add(
@@ -154,7 +164,9 @@ public final class ClusterStatusCommand {
     }
   }
 
-  /** Returns what is wrong in the settings file, unless the resident agent has said it. */
+  /**
+   * Returns the errors in the settings file as a problem, unless the daemon has already reported them.
+   */
   private List<Problem> wrongSettings(List<Problem> known) {
     List<String> wrong = invocation.settings().problems();
     return wrong.isEmpty() || known.stream().anyMatch(one -> one.reason().contains(wrong.get(0)))
@@ -167,7 +179,9 @@ public final class ClusterStatusCommand {
                 .fix("correct them, then run: systemctl reload-or-restart serf-handler"));
   }
 
-  /** Returns what the agent of serf-handler knows, which may have seen more before. */
+  /**
+   * Returns why the Serf agent is unavailable. The daemon's last error takes precedence, because it may be more informative.
+   */
   private String reason(SerfException e) {
     String seen = String.valueOf(e.getMessage());
     return agent.status(
@@ -214,7 +228,9 @@ public final class ClusterStatusCommand {
     };
   }
 
-  /** Prints where and what, since when and why, and what to do. */
+  /**
+   * Prints a problem with its nodes, duration, reason and remedy.
+   */
   private void print(Problem problem) {
     String word = problem.severity().word();
     String where = problem.nodes().isEmpty() ? "" : Names.of(problem.nodes()) + ": ";
@@ -236,7 +252,9 @@ public final class ClusterStatusCommand {
     }
   }
 
-  /** Returns the time since then in the largest unit that has two of them. */
+  /**
+   * Formats the time since a timestamp in the largest unit that gives a value of at least two.
+   */
   private static String time(long since) {
     long seconds = Math.max(0, (System.currentTimeMillis() - since) / 1000);
     return seconds < 120
@@ -246,7 +264,9 @@ public final class ClusterStatusCommand {
             : seconds < 172_800 ? seconds / 3600 + " h" : seconds / 86_400 + " days";
   }
 
-  /** Returns the lines of a text beside the severity; none for an empty one. */
+  /**
+   * Wraps a text to the width beside the severity column. An empty text gives no lines.
+   */
   private static List<String> wrap(String text) {
     List<String> lines = new ArrayList<>();
     StringBuilder line = new StringBuilder();

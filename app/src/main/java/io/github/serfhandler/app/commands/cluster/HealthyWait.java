@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * When {@code status --wait} ends: all has been well for five seconds, and in this time the users
- * of services have connected to them. While something else is wrong, nobody is made to connect. Has
- * no clock: the caller passes the time in nanoseconds. Not thread-safe.
+ * Decides when {@code status --wait} ends: the cluster must have been healthy for five seconds, and during that time consumers must have connected to their services. While any other problem exists, no reachability checks are requested. The caller passes the time in nanoseconds. Not thread-safe.
  */
 final class HealthyWait {
-  /** Most problems are only shown when they have lasted for some seconds. */
+  /**
+   * How long the cluster must stay healthy. Most problems are reported only after they have lasted a few seconds.
+   */
   private static final Duration WELL = Duration.ofSeconds(5);
 
   private long wellSince;
@@ -23,12 +23,16 @@ final class HealthyWait {
     wellSince = now;
   }
 
-  /** Returns how old connections may be for the next report; empty if it needs none. */
+  /**
+   * Returns the maximum age of the reachability checks for the next report; empty if none are needed.
+   */
   Optional<Duration> proof(long now) {
     return wasWell ? Optional.of(Duration.ofNanos(now - wellSince)) : Optional.empty();
   }
 
-  /** Takes a report, and returns whether it ends the wait. */
+  /**
+   * Records a report and returns whether it ends the wait.
+   */
   boolean isOver(ClusterReport report, long now) {
     boolean isProved =
         wasWell && report.uses().pending().isEmpty() && report.uses().doubts().isEmpty();
@@ -37,7 +41,9 @@ final class HealthyWait {
     return isProved && now - wellSince >= WELL.toNanos();
   }
 
-  /** Returns the last report as it is printed: all is not well while a connection fails. */
+  /**
+   * Returns the final report for printing, in which failing reachability checks are problems.
+   */
   static ClusterReport result(ClusterReport last) {
     List<Problem> problems = new ArrayList<>(last.isWell() ? last.uses().doubts() : List.of());
     problems.addAll(last.problems());

@@ -25,7 +25,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 
-/** {@code members}: one full pass, from the members to the files. Uses no logger. Stateless. */
+/**
+ * {@code members}: reads the member list and updates the generated files once. Uses no logger. Stateless.
+ */
 public final class MembersCommand implements Command.Work {
   private MembersCommand() {}
 
@@ -57,12 +59,10 @@ public final class MembersCommand implements Command.Work {
   }
 
   /**
-   * Updates the files. Warns of bad tags only when a file has changed, since cron would mail the
-   * warnings each minute otherwise.
-   *
-   * @param agentName the local agent; empty to ask it for its name
-   * @param reloads receives the reloads that have failed, which the next pass repeats
-   * @throws io.github.serfhandler.client.SerfException if the agent does not answer
+   * Updates the files. Warns about invalid tags only when a file has changed, since cron would otherwise mail the warnings every minute.
+   * @param agentName the name of the local Serf agent; empty to request it
+   * @param reloads receives the failed reloads, which the next pass retries
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   public static PassResult pass(
       Settings settings,
@@ -73,7 +73,7 @@ public final class MembersCommand implements Command.Work {
     List<FileSpec> files = FileSetting.specs(settings);
     FileStore store = Factories.store(warnings);
     boolean hasOthers = !settings.value(SettingsTable.FILES_RENDER).isEmpty();
-    // Beside the asking: with many members the guard's memory takes as long to read as they do.
+    // Read the guard's state in parallel: in a large cluster that takes as long as reading the member list.
     FutureTask<Discovery> task =
         new FutureTask<>(
             () -> Factories.discovery(settings, files, store, configuration, warnings));
@@ -110,7 +110,9 @@ public final class MembersCommand implements Command.Work {
     return result;
   }
 
-  /** Updates the files that have a check or a reload, too. */
+  /**
+   * Updates the files that have a check or a reload command, and adds them to the result.
+   */
   private static PassResult withOthers(
       PassResult result,
       List<FileSpec> files,

@@ -8,13 +8,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The problems that {@code status --watch} shows: at first all, and then those that last until the
- * next look, as a restart is no problem. Not thread-safe.
+ * Filters the problems that {@code status --watch} shows. The first poll shows all of them. Later polls show only those that the previous poll also found, so that a restart is not reported. Not thread-safe.
  */
 final class ProblemDebouncer {
   private @Nullable Set<String> before;
 
-  /** Takes what a look has found, and returns what to show of it. */
+  /**
+   * Records the problems that a poll found, and returns those to show.
+   */
   List<Problem> lasting(List<Problem> found) {
     Set<String> now = new HashSet<>();
     found.forEach(problem -> now.addAll(of(problem)));
@@ -24,8 +25,7 @@ final class ProblemDebouncer {
   }
 
   /**
-   * Returns what a problem is about on each node: one after the other may restart. One that gets
-   * worse has another text, and lasts nevertheless.
+   * Returns the identity of a problem on each of its nodes, since nodes may restart one after another. The identity stays the same when a problem gets worse and its text changes.
    */
   private static List<String> of(Problem problem) {
     String what = problem.identity();

@@ -14,7 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands of the group {@code config}, and the arguments that they share. Stateless. */
 public final class ConfigCommands {
-  /** The type of the number of a version. */
+  /**
+   * The value type for version numbers.
+   */
   static final ValueType<Long> NUMBER =
       new ValueType<>("N") {
         @Override
@@ -58,7 +60,9 @@ public final class ConfigCommands {
         legal("key", invocation.arguments().get(1)));
   }
 
-  /** Returns an argument if it is a legal name. */
+  /**
+   * Returns the name, or throws a {@link UsageException} if it is not legal.
+   */
   public static String legal(String what, String name) {
     try {
       return NameRules.requireLegal(what, name);

@@ -29,8 +29,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 
 /**
- * The option {@code --dry-run}: prints the difference that an update makes, which nodes accept it,
- * and what follows it there. Changes nothing. Not thread-safe.
+ * The {@code --dry-run} option: prints the diff of an update, which nodes would accept it, and what effects it would have on them. Changes nothing. Not thread-safe.
  */
 final class DryRun {
   static final Setting<Boolean> OPTION =
@@ -46,7 +45,9 @@ final class DryRun {
   /** The name of the key in the output. */
   private final String keyName;
 
-  /** What a node says: {@code accepts}, {@code rejects}, {@code unknown} or {@code absent}. */
+  /**
+   * A node's verdict: {@code accepts}, {@code rejects}, {@code unknown} or {@code absent}.
+   */
   private record Result(String word, String reason) {}
 
   DryRun(Invocation invocation, ProductNodes fleet, LocalCopy local, String keyName) {
@@ -58,9 +59,8 @@ final class DryRun {
 
   /**
    * Prints what an update would do, and fails if a node would reject it.
-   *
-   * @param isUnchanged whether the nodes have its content already
-   * @param earlier the nodes that do not know the question
+   * @param isUnchanged whether the nodes already have its content
+   * @param earlier the nodes whose older release does not support the preview query
    */
   int run(Update update, boolean isUnchanged, boolean showsDifference, Set<String> earlier)
       throws InterruptedException {
@@ -113,7 +113,7 @@ final class DryRun {
   }
 
   private SortedMap<String, Result> ask(Update update, Set<String> earlier) {
-    Publisher.Message unused = fleet.messageOf(update); // Fails if it is too long.
+    Publisher.Message unused = fleet.messageOf(update); // Fails if the update is too long.
     SortedMap<String, Result> results = new TreeMap<>(NaturalOrder.INSTANCE);
     SortedSet<String> asked = ProductNodes.names();
     for (String node : fleet.of(update.key().product())) {

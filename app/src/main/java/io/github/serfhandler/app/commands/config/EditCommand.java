@@ -25,19 +25,18 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The command {@code config edit}: opens the newest content in an editor, and publishes what is
- * saved. Confined to one thread.
- *
- * <p>The file is what {@code config get} prints, with a comment before it, so {@code config
- * publish} takes it, too: if it cannot be published now, it stays, and its member {@code _version}
- * still prevents that it replaces a newer version. On an error in the content, the editor opens
- * again with the reason in the first line.
+ * {@code config edit}: opens the newest content of a key in an editor and publishes the saved text. Confined to one thread.
+ * <p>The file contains the output of {@code config get} after a comment line, so {@code config publish} accepts it too. If publishing fails, the file is kept, and its {@code _version} field still prevents it from overwriting a newer version. If the content is invalid, the editor opens again with the reason in the first line.
  */
 final class EditCommand {
-  /** Begins the first line. */
+  /**
+   * Prefix of the comment in the first line.
+   */
   private static final String COMMENT = "// serf-handler: ";
 
-  /** Nobody changes a text in that time. */
+  /**
+   * An editor that exits within this time probably did not wait for the user.
+   */
   private static final Duration MOMENT = Duration.ofSeconds(1);
 
   private final Invocation invocation;
@@ -70,7 +69,9 @@ final class EditCommand {
     }
   }
 
-  /** Returns the newest version. Fails before somebody types a text that cannot be published. */
+  /**
+   * Returns the newest version to edit. Fails early if an edit of it could not be published.
+   */
   private static Update base(Key key, LocalCopy local, Invocation invocation)
       throws InterruptedException {
     while (true) {
@@ -154,7 +155,9 @@ final class EditCommand {
         message + "; your text is in " + ShellWord.of(file.keep().toString()), e);
   }
 
-  /** Returns the text with the reason in the first line, so that lines have the right numbers. */
+  /**
+   * Puts the rejection reason into the first line. The text is parsed again, so that line numbers in the reason are correct.
+   */
   private byte[] withReason(byte[] text, String reason) {
     String rest = withoutComment(text);
     String now = reason;
@@ -168,8 +171,7 @@ final class EditCommand {
   }
 
   /**
-   * Returns what somebody typed, without the comment of this class: a character for each byte, so
-   * that nothing is lost if it is not UTF-8.
+   * Returns the user's text without the comment line. It has one character for each byte, so nothing is lost if it is not UTF-8.
    */
   private static String withoutComment(byte[] text) {
     String all = WrittenText.withUnixLines(new String(text, StandardCharsets.ISO_8859_1));
@@ -177,7 +179,9 @@ final class EditCommand {
     return all.startsWith(COMMENT) ? all.substring(end == 0 ? all.length() : end) : all;
   }
 
-  /** Returns the UTF-8 of a text, a character for each byte. */
+  /**
+   * Encodes a text as UTF-8, with one character for each byte.
+   */
   private static String latin(String text) {
     return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
   }

@@ -18,11 +18,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * A temporary file that somebody changes in an editor. Not thread-safe.
- *
- * <p>It is alone in a directory that only this user can read, since editors put copies beside it.
- * Both are removed at the end, also after a signal, unless {@link #keep} was called. If a signal
- * comes when something has been typed, they stay.
+ * A temporary file that the user changes in an editor. Not thread-safe.
+ * <p>The file has its own directory, readable only by this user, because editors create copies beside it. Both are removed on close and on a signal, unless {@link #keep} was called. They are also kept if a signal arrives after the user has made changes.
  */
 final class EditedFile implements AutoCloseable {
   private static final List<String> EDITORS = List.of("editor", "nano", "vim", "vi");
@@ -34,7 +31,9 @@ final class EditedFile implements AutoCloseable {
   private byte[] shown = new byte[0];
   private boolean isKept;
 
-  /** Creates an empty file. */
+  /**
+   * Creates the temporary directory for a file with this name.
+   */
   EditedFile(String name, Invocation invocation) throws IOException {
     this.invocation = invocation;
     this.folder = Files.createTempDirectory("serf-handler-edit-");
@@ -42,7 +41,9 @@ final class EditedFile implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(hook);
   }
 
-  /** Returns the command that starts an editor; fails if there is none, or no terminal for it. */
+  /**
+   * Returns the editor command. Fails if there is no editor or no terminal for it.
+   */
   static String editor(Map<String, String> environment) {
     for (String variable : List.of("VISUAL", "EDITOR")) {
       String command = environment.getOrDefault(variable, "");
@@ -64,7 +65,9 @@ final class EditedFile implements AutoCloseable {
     throw new FailedException("there is no editor; install one (apt install nano), or set EDITOR");
   }
 
-  /** Lets somebody edit a text, and returns what the file has then. */
+  /**
+   * Opens a text in the editor and returns the saved content.
+   */
   byte[] edit(String editor, byte[] text) throws IOException, InterruptedException {
     Files.write(file, text);
     shown = text.clone();
@@ -73,7 +76,7 @@ final class EditedFile implements AutoCloseable {
     Runnable restoreInterrupt = StopSignal.ignoreInterrupt();
     int status;
     try {
-      // As git and crontab do, so that EDITOR can have options.
+      // Run it through the shell, as git and crontab do, so that EDITOR can include options.
       status =
           new ProcessBuilder("/bin/sh", "-c", editor + " \"$@\"", editor, file.toString())
               .inheritIO()
@@ -105,7 +108,9 @@ final class EditedFile implements AutoCloseable {
     return file;
   }
 
-  /** Returns whether the file has something else than what was shown. */
+  /**
+   * Returns whether the file differs from the text last opened in the editor.
+   */
   boolean isChanged() {
     try {
       return !Arrays.equals(shown, read());
@@ -114,20 +119,22 @@ final class EditedFile implements AutoCloseable {
     }
   }
 
-  /** Leaves the file where it is, and returns its path. */
+  /**
+   * Prevents the removal of the file and returns its path.
+   */
   Path keep() {
     isKept = true;
     return file;
   }
 
   private void stopped() {
-    // An editor that is still open, or was ended with its terminal, has a file of its own there.
+    // An editor that is still open, or was killed with its terminal, leaves its own file in the directory.
     try (Stream<Path> files = Files.list(folder)) {
       if (isChanged() || files.count() > 1) {
         invocation.report("your text is in " + keep());
       }
     } catch (IOException e) {
-      return; // Removed already.
+      return; // The directory has already been removed.
     }
     remove();
   }
@@ -150,7 +157,7 @@ final class EditedFile implements AutoCloseable {
     try {
       boolean unused = Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {
-      return; // It is running.
+      return; // The shutdown hook is already running.
     }
     remove();
   }

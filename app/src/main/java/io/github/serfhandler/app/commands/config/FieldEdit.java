@@ -28,20 +28,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of one member of a configuration, as people type it for {@code config set}. Immutable.
- *
- * <table>
- * <caption>What can be typed</caption>
- * <tr><td>{@code port=5433}<td>a value of the type that the member has, see {@link #typed}
- * <tr><td>{@code port:=null}<td>any JSON, also of another type
- * <tr><td>{@code password@FILE}<td>the text of a file, which no list of processes shows
- * <tr><td>{@code hosts+=db3}<td>one more element of an array
- * <tr><td>{@code pool.max=10}, {@code hosts.0=db1}<td>a member of a member, an element
- * <tr><td>{@code "a.b"=1}<td>quotes around a new name that has dots
- * </table>
- *
- * <p>A value is never a reference to a file, so that a script can pass on what others have typed.
- * Only members are created, not the objects around them: a misspelt name would make a new one.
+ * An edit of one JSON field of a configuration, as typed for {@code config set}. Immutable.
+ * <table> <caption>Syntax</caption> <tr><td>{@code port=5433}<td>a value of the field's current type, see {@link #typed} <tr><td>{@code port:=null}<td>any JSON value, possibly of another type <tr><td>{@code password@FILE}<td>the text of a file, which keeps the value out of process listings <tr><td>{@code hosts+=db3}<td>appends an element to an array <tr><td>{@code pool.max=10}, {@code hosts.0=db1}<td>a nested field, an array element <tr><td>{@code "a.b"=1}<td>a new field name that contains dots </table>
+ * <p>A value is never interpreted as a file reference, so a script can pass on untrusted input. Missing fields are created, but missing parent objects are not, because a misspelt name would create a new object.
  */
 final class FieldEdit {
   private static final Pattern SECRET =
@@ -55,14 +44,18 @@ final class FieldEdit {
     REMOVE
   }
 
-  /** The argument before its value. */
+  /**
+   * The field path as the user typed it.
+   */
   private final String typed;
 
   private final List<String> names;
   private final Operation operation;
   private final String text;
 
-  /** The value if it does not depend on the member; null for {@link #text}. */
+  /**
+   * The value if it was given as JSON; null if {@link #text} is converted according to the field's type.
+   */
   private final @Nullable JsonValue json;
 
   private final boolean isFromFile;
@@ -83,25 +76,25 @@ final class FieldEdit {
   }
 
   /**
-   * What a change has done. Immutable.
-   *
-   * @param content the content with it
-   * @param before the member before it; empty if there was none
-   * @param after the member now; empty if it is removed
-   * @param line both for the user, without secrets
+   * The outcome of an edit. Immutable.
+   * @param content the edited content
+   * @param before the previous value of the field; empty if it did not exist
+   * @param after the new value of the field; empty if it was removed
+   * @param line a description of the edit for the user, without secrets
    */
   record Result(
       JsonObject content, Optional<JsonValue> before, Optional<JsonValue> after, String line) {}
 
-  /** Parses the name of a member to remove. */
+  /**
+   * Parses the name of a field to remove.
+   */
   static FieldEdit ofRemoval(String name) {
     return new FieldEdit(name, names(name, name), Operation.REMOVE, "", null, false);
   }
 
   /**
    * Parses an argument.
-   *
-   * @param files reads a file that it names
+   * @param files reads the file named in {@code NAME@FILE}
    */
   static FieldEdit parse(String argument, Function<String, byte[]> files) {
     if (argument.indexOf('\ufffd') >= 0) {
@@ -149,7 +142,9 @@ final class FieldEdit {
         isFromFile);
   }
 
-  /** Returns the text of a file, without the line end of a single line. */
+  /**
+   * Decodes the text of a file. If it is a single line, the line terminator is removed.
+   */
   private static String text(String file, byte[] bytes) {
     try {
       String text = WrittenText.decode(bytes);
@@ -160,7 +155,9 @@ final class FieldEdit {
     }
   }
 
-  /** Returns the index of a character that is not in quotes; -1 if there is none. */
+  /**
+   * Returns the first index of a character outside quotes; -1 if there is none.
+   */
   private static int indexOf(char wanted, String argument) {
     for (int i = 0; i < argument.length(); i++) {
       if (argument.charAt(i) == wanted) {
@@ -173,7 +170,9 @@ final class FieldEdit {
     return -1;
   }
 
-  /** Quotes can only be around a whole name. */
+  /**
+   * Returns whether a quoted name starts at this index. Quotes can only enclose a whole name.
+   */
   private static boolean isQuote(String text, int index) {
     return text.charAt(index) == '"' && (index == 0 || text.charAt(index - 1) == '.');
   }
@@ -190,7 +189,9 @@ final class FieldEdit {
         SafeText.quote(text, MAX_SHOWN) + " has a quote that is not closed before the value");
   }
 
-  /** Splits {@code pool.max}, {@code "a.b".c} and, as in jq, {@code .hosts[0]}. */
+  /**
+   * Splits a field path such as {@code pool.max}, {@code "a.b".c} or, as in jq, {@code .hosts[0]}.
+   */
   private static List<String> names(String typed, String argument) {
     List<String> names = new ArrayList<>();
     String rest = typed.startsWith(".") ? typed.substring(1) : typed;
@@ -231,7 +232,9 @@ final class FieldEdit {
     }
   }
 
-  /** Returns what somebody has to type again, without a value that may be secret. */
+  /**
+   * Returns this edit as a command-line argument, omitting a value that may be secret.
+   */
   String argument() {
     String sign = operation == Operation.ADD ? "+=" : json == null ? "=" : ":=";
     return operation == Operation.REMOVE
@@ -243,7 +246,6 @@ final class FieldEdit {
     return isFromFile || SECRET.matcher(names.get(names.size() - 1)).matches();
   }
 
-  /** Makes the change. */
   Result applyTo(JsonObject content) {
     List<String> path = new ArrayList<>(find(content, names));
     JsonValue before = path.isEmpty() ? null : get(content, path);
@@ -308,12 +310,16 @@ final class FieldEdit {
         + (isShown ? SafeText.shorten(before.compact(), MAX_SHOWN) + " -> " + value : "changed");
   }
 
-  /** What can have secrets with any names in it. */
+  /**
+   * Returns whether a value is an object or array. These are not printed, because they can contain secrets under any name.
+   */
   private static boolean isLarge(@Nullable JsonValue value) {
     return value instanceof JsonObject || value instanceof JsonArray;
   }
 
-  /** Returns the name that was probably meant, unless both are numbered, as db1 and db2. */
+  /**
+   * Suggests the field name that the user probably meant. Names that differ only in digits, such as db1 and db2, are not suggested.
+   */
   private String near(JsonObject content) {
     List<String> parent = names.subList(0, names.size() - 1);
     List<String> path = find(content, parent);
@@ -334,10 +340,7 @@ final class FieldEdit {
   }
 
   /**
-   * Returns the value for a member. A text stays a text, so that {@code 07}, {@code 1.10} and
-   * {@code true} are what was typed. Another type stays, too, or this fails. The value of a new
-   * member is read as in YAML files: what JSON writes as a number, true, false or null is that, and
-   * all else is text. The same change once more changes nothing.
+   * Converts the typed text to the field's current type. A string field stays a string, so {@code 07}, {@code 1.10} and {@code true} are stored as typed. For other types, this fails if the text does not match the type. The value of a new field is read as in YAML files: a JSON number, true, false or null has that type, and anything else is a string. Applying the same edit twice is idempotent.
    */
   private JsonValue typed(@Nullable JsonValue present) {
     if (json != null) {
@@ -360,7 +363,9 @@ final class FieldEdit {
     return value;
   }
 
-  /** Returns what to type instead of a value that has another type than the member. */
+  /**
+   * Suggests what to type instead of a value whose type differs from the field's.
+   */
   private String remedy(JsonValue present, JsonValue value) {
     if (present instanceof JsonObject) {
       return "to change one of its members, write " + shown() + ".NAME=VALUE";
@@ -375,14 +380,18 @@ final class FieldEdit {
         : "to change the type, write " + shownJson(value);
   }
 
-  /** Returns an argument with JSON, in quotes for a shell; without the JSON if it is long. */
+  /**
+   * Formats a shell-quoted {@code NAME:=JSON} argument. A long or secret value is omitted.
+   */
   private String shownJson(JsonValue value) {
     String written = value.compact();
     boolean isShown = !isSecret() && written.length() <= MAX_SHOWN;
     return ShellWord.of(shown() + ":=" + (isShown ? written : "..."));
   }
 
-  /** Returns the array that somebody means with {@code db1,db2}. */
+  /**
+   * Converts a comma-separated value such as {@code db1,db2} to the array that the user probably meant.
+   */
   private static JsonArray list(JsonArray present, JsonValue value) {
     boolean hasTexts = present.size() > 0 && present.elements().get(0) instanceof JsonText;
     if (value instanceof JsonObject || !(hasTexts || value instanceof JsonText)) {
@@ -400,7 +409,9 @@ final class FieldEdit {
     return JsonArray.of(elements);
   }
 
-  /** Returns true or false for a word that means it elsewhere; empty for all others. */
+  /**
+   * Parses common boolean words such as {@code yes} and {@code off}; empty for any other word.
+   */
   private static Optional<JsonValue> truth(String word) {
     return switch (word.strip().toLowerCase(Locale.ROOT)) {
       case "true", "yes", "on", "1" -> Optional.of(JsonBool.TRUE);
@@ -409,7 +420,9 @@ final class FieldEdit {
     };
   }
 
-  /** Returns a hint if a new member is a text that other programs take for true or false. */
+  /**
+   * Returns a hint if a new field is a string that other programs would read as a boolean.
+   */
   private String truthHint(JsonValue after) {
     boolean isTyped = operation == Operation.SET && json == null && !isFromFile;
     return isTyped && after.equals(new JsonText(text))
@@ -419,7 +432,9 @@ final class FieldEdit {
         : "";
   }
 
-  /** Returns the JSON that was typed, or else its text. */
+  /**
+   * Parses the typed text as JSON, falling back to a string.
+   */
   private JsonValue parsed() {
     try {
       return JsonValue.parse(text);
@@ -435,7 +450,7 @@ final class FieldEdit {
   }
 
   /**
-   * Returns the path of a member that does not exist yet, in an object or at the end of an array.
+   * Returns the path for a new field of an object or a new last element of an array.
    */
   private List<String> newPath(JsonObject content) {
     List<String> parent = names.subList(0, names.size() - 1);
@@ -472,7 +487,9 @@ final class FieldEdit {
                 SafeText.escape(String.join(".", names))));
   }
 
-  /** Returns the path of a member whose names may contain dots; empty if it does not exist. */
+  /**
+   * Resolves the path of a field whose names may contain dots; empty if the field does not exist.
+   */
   private static List<String> find(JsonValue value, List<String> names) {
     for (int count = names.size(); count > 0; count--) {
       String name = String.join(".", names.subList(0, count));
@@ -507,7 +524,9 @@ final class FieldEdit {
     return found;
   }
 
-  /** Returns a copy with another value at a path, or without it. */
+  /**
+   * Returns a copy in which the value at a path is replaced, or removed if {@code after} is null.
+   */
   private static JsonValue replace(JsonValue value, List<String> path, @Nullable JsonValue after) {
     String name = path.get(0);
     JsonValue next =
@@ -519,7 +538,7 @@ final class FieldEdit {
       if (next == null) {
         return object.without(name);
       }
-      // Unlike with(), which sorts a new member in if the others are in the order of their names.
+      // Append new fields. with() would insert them in sorted order if the existing names are sorted.
       Map<String, JsonValue> members = new LinkedHashMap<>(object.written());
       members.put(name, next);
       return JsonObject.ofWritten(members);

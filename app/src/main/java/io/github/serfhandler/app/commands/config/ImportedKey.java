@@ -8,11 +8,7 @@ import java.util.Optional;
 
 /**
  * A key that {@code config import} has read from a file. Immutable.
- *
- * <p>An import loses no data without {@code --force}. A key from a backup replaces only older
- * versions: version 5 replaces version 4, but neither version 6 nor a different version 5. A key
- * from Consul has no version, so it replaces only a deletion.
- *
+ * <p>Without {@code --force}, an import loses no data. A key from a backup replaces only older versions: version 5 replaces version 4, but neither version 6 nor a different version 5. A key from Consul has no version, so it replaces only a tombstone.
  * @param name the name for messages: {@code PRODUCT/KEY}, or the name of a KV pair
  * @param number the exported version; empty for a key from Consul
  */
@@ -26,15 +22,20 @@ public record ImportedKey(String name, Key key, JsonObject content, Optional<Lon
     byte[] unused = Update.of(key, number.orElse(1L), content).fileBytes();
   }
 
-  /** Returns whether a version has a lower number than the exported one. */
+  /**
+   * Returns whether the exported version number is higher than that of the given version.
+   */
   boolean isNewerThan(Version version) {
     return number.isPresent() && number.get() > version.number();
   }
 
-  /** Returns the version to publish, which is the exported one if the nodes have not reached it. */
+  /**
+   * Returns the version number to publish: the exported one, unless the nodes have already reached it.
+   */
   long numberAfter(NextVersion next) {
     long lowest = next.number();
-    boolean isNew = next.newest().isEmpty() && next.rejected() < 0; // Then even 0 is possible.
+    // For a new key, even version 0 is possible.
+    boolean isNew = next.newest().isEmpty() && next.rejected() < 0;
     return number.map(exported -> isNew ? exported : Math.max(lowest, exported)).orElse(lowest);
   }
 

@@ -24,12 +24,12 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends an update to all nodes at once for a command, makes sure that it was not lost, and prints
- * the result. With {@code --wait}, {@link NodeResults} waits for the nodes. Used once, by one
- * thread.
+ * Publishes an update to all nodes at once, without a rolling update, verifies that it was not lost, and prints the result. With {@code --wait}, {@link NodeResults} waits for the nodes. Used once, by one thread.
  */
 final class InstantPublication {
-  /** After this time, an event that another node sent at the same moment is here, too. */
+  /**
+   * Time within which an event that another node sent concurrently reaches this node.
+   */
   private static final Duration GOSSIP_TIME = Duration.ofSeconds(1);
 
   private final Invocation invocation;
@@ -51,20 +51,22 @@ final class InstantPublication {
     this.results = new NodeResults(invocation, fleet, update);
   }
 
-  /** Sends nothing, because the nodes have the update already; returns the exit status. */
+  /**
+   * Reports an update that the nodes already have, without sending it. Returns the exit status.
+   */
   int confirm() throws InterruptedException {
     results.await(System.nanoTime());
     return report(/* isUnchanged= */ true, "none", 0, 0);
   }
 
   /**
-   * Sends the update, and returns the exit status.
-   *
-   * @param base the version that the content is made from, which must be the newest; empty for any
-   * @param answering the nodes that have told their version before
+   * Sends the update and returns the exit status.
+   * @param base the version that the content was derived from, which must still be the newest; empty to skip this check
+   * @param answering the nodes that responded to the preceding version query
    */
   int send(Optional<Version> base, Set<String> answering) throws InterruptedException {
-    if (base.isPresent()) { // A newer one may have come to this node since the others were asked.
+    // This node may have received a newer version since the others were queried.
+    if (base.isPresent()) {
       new NextVersion(update.key(), local.store().newest(update.key()), -1, false)
           .checkBase(base.get());
     }
@@ -83,7 +85,8 @@ final class InstantPublication {
     long sent = System.nanoTime();
     if (waits) {
       results.await(sent);
-    } else if (message.way() != Publisher.Way.ANNOUNCED) { // This node has a copy of long ones.
+    // An announced update needs no check, because this node has already stored it.
+    } else if (message.way() != Publisher.Way.ANNOUNCED) {
       checkStored(answering, sent);
     }
     checkKept(base, sent);
@@ -94,8 +97,7 @@ final class InstantPublication {
   }
 
   /**
-   * Fails if no node has stored the update, and each one has a reason, as a full disk: Serf forgets
-   * the message. The own node is asked first, since it gets the message before the question.
+   * Fails if no node has stored the update and each reports a reason, such as a full disk, because Serf does not redeliver the message. The local node is queried first, since it receives the message before the query.
    */
   private void checkStored(Set<String> answering, long sent) throws InterruptedException {
     Set<String> others = new HashSet<>(answering);
@@ -104,7 +106,7 @@ final class InstantPublication {
     if (!others.isEmpty() && (!isHere || !reason.isEmpty())) {
       reason = missing(others);
       while (!reason.isEmpty() && System.nanoTime() - sent < GOSSIP_TIME.toNanos()) {
-        TimeUnit.MILLISECONDS.sleep(100); // What they say may be older than the message.
+        TimeUnit.MILLISECONDS.sleep(100); // The responses may predate the arrival of the message.
         reason = missing(others);
       }
     }
@@ -114,7 +116,9 @@ final class InstantPublication {
     }
   }
 
-  /** Returns why none of these nodes has the update; empty if one has it, or may get it. */
+  /**
+   * Returns why none of these nodes has the update; empty if one has it or may still receive it.
+   */
   private String missing(Set<String> nodes) {
     String reason = "";
     Map<String, ConfigStatus> statuses = fleet.ask(update.key(), nodes, Duration.ZERO).statuses();
@@ -131,8 +135,7 @@ final class InstantPublication {
   }
 
   /**
-   * Fails if somebody else has published another content of the same version at the same moment,
-   * and the nodes keep that one. Without a coordinator, only what arrives afterwards shows it.
+   * Fails if a concurrent publisher used the same version number for different content and that content won. Without a coordinator, such a conflict can be detected only afterwards.
    */
   private void checkKept(Optional<Version> base, long sent) throws InterruptedException {
     if (base.isEmpty() || fleet.alive().size() < 2) {

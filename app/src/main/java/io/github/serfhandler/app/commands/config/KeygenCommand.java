@@ -21,7 +21,9 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/** {@code config keygen}: creates the keys of a publisher. */
+/**
+ * {@code config keygen}: creates a signing key pair for a publisher, or a peer secret.
+ */
 final class KeygenCommand {
   private static final Setting<Path> OUT =
       Setting.option(
@@ -82,7 +84,7 @@ final class KeygenCommand {
         Channels.newOutputStream(channel).write(text.getBytes(StandardCharsets.UTF_8));
         channel.force(true);
       } catch (IOException e) {
-        Files.delete(file); // Otherwise the next try fails, because the file exists.
+        Files.delete(file); // Otherwise the next attempt would fail because the file exists.
         throw e;
       }
     } catch (FileAlreadyExistsException e) {

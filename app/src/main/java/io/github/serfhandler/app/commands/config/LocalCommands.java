@@ -77,11 +77,13 @@ final class LocalCommands {
     return ExitStatus.DONE;
   }
 
-  /** Returns a content with its version, so that it can be changed and published again. */
+  /**
+   * Formats the content with its version field, so that it can be edited and published again.
+   */
   static String text(Update update) {
     JsonValue number = JsonValue.of(update.version().number());
     JsonObject file = update.content().orElse(JsonObject.EMPTY).with(Update.VERSION_MEMBER, number);
-    // Not longer than what can be published again.
+    // Limit the indentation, so that the text stays short enough to publish again.
     byte[] text = file.indented(Update.MAX_FILE_BYTES - 1).toByteArray();
     return new String(text, StandardCharsets.UTF_8);
   }
@@ -135,7 +137,9 @@ final class LocalCommands {
       String state,
       @Nullable String pairName) {}
 
-  /** Pairs follow the other keys of their product. Without pairs, there is no column NAME. */
+  /**
+   * Builds the table, listing KV pairs after the other keys of their product. The NAME column appears only if there are pairs.
+   */
   private static Rows table(List<ListedKey> keys) {
     String[] columns = {"product", "key", "version", "bytes", "updated", "origin", "state", "name"};
     int count = columns.length - (keys.stream().allMatch(row -> row.pairName() == null) ? 1 : 0);
@@ -254,7 +258,9 @@ final class LocalCommands {
     return lines(local.content(key, version));
   }
 
-  /** Returns the lines of a content for a difference; none for a deletion. */
+  /**
+   * Formats content as lines for a diff; a deletion has no lines.
+   */
   static List<String> lines(Optional<JsonObject> content) {
     return content.isPresent()
         ? new String(content.get().indented(MAX_DIFF_BYTES).toByteArray(), StandardCharsets.UTF_8)
@@ -263,7 +269,9 @@ final class LocalCommands {
         : List.of();
   }
 
-  /** Compares all of the file, also if it is not a configuration. */
+  /**
+   * Compares the published version with the raw text of the file, even if that is not valid configuration.
+   */
   private static List<String> fileDiff(Key key, LocalCopy local, Version newest)
       throws InterruptedException {
     Optional<JsonObject> content = local.content(key, newest);
@@ -287,7 +295,7 @@ final class LocalCommands {
   private static int restore(Invocation invocation) throws InterruptedException {
     Key key = PairNames.key(invocation);
     LocalCopy local = new LocalCopy(invocation);
-    List<Entry> unused = local.history(key); // Fails if there is none.
+    List<Entry> unused = local.history(key); // Fails if the key has no history.
     if (local.store().state(key).drift().equals(Optional.of(Drift.TRYING))) {
       throw new FailedException(
           "%s is not edited: this node tries a version that is on its way in turns; to end that: %s"

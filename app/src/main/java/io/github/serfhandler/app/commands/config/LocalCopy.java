@@ -26,11 +26,12 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * This node's copy of the configuration, with errors for the user of a command. Safe beside the
- * resident agent, which uses the same directory.
+ * Gives commands access to this node's copy of the configuration, with error messages for the user. Safe to use while the daemon uses the same directory.
  */
 public final class LocalCopy {
-  /** Gossip takes a second or two; long contents are fetched then. */
+  /**
+   * How long to wait for a newer version. Gossip takes a second or two, and large content must then be fetched.
+   */
   private static final Duration ARRIVAL = Duration.ofSeconds(10);
 
   public static final String SEE_LIST =
@@ -68,7 +69,9 @@ public final class LocalCopy {
                 hint.isEmpty() ? "; " + SEE_LIST : hint));
   }
 
-  /** Returns the name of a key without {@code .json} and other endings of files. */
+  /**
+   * Returns the name of a key without a file extension such as {@code .json}.
+   */
   static String withoutEnding(Key key) {
     String name = key.name();
     int dot = name.lastIndexOf('.');
@@ -76,7 +79,9 @@ public final class LocalCopy {
     return isFile ? name.substring(0, dot) : name;
   }
 
-  /** Returns a question for the key that was probably meant; empty if no name is similar. */
+  /**
+   * Suggests the key that the user probably meant; empty if no name is similar.
+   */
   String near(Key key) {
     return Nearest.hint(
         key.product() + "/" + withoutEnding(key),
@@ -86,9 +91,7 @@ public final class LocalCopy {
   }
 
   /**
-   * Returns the newest version of a key with its content, also from a file that was never
-   * published; empty if this node has neither. Warns if somebody has edited the file, which has
-   * something else then.
+   * Returns the newest version of a key with its content, falling back to a file that was never published; empty if this node has neither. Warns if the file has been edited and differs from the returned content.
    */
   public Optional<Update> newest(Key key, Invocation invocation) throws InterruptedException {
     List<Entry> history = store.history(key);
@@ -109,7 +112,9 @@ public final class LocalCopy {
     return Optional.of(new Update(key, version, content(key, version), Optional.empty()));
   }
 
-  /** Returns the same; fails if there is none, or if it is deleted. */
+  /**
+   * Returns the newest version of a key like {@link #newest}, but fails if the key is missing or deleted.
+   */
   Update existing(Key key, Invocation invocation) throws InterruptedException {
     Update newest = newest(key, invocation).orElseThrow(() -> unknown(key));
     if (newest.isDeletion()) {
@@ -125,10 +130,9 @@ public final class LocalCopy {
   }
 
   /**
-   * Waits until this node has a newer version than one, because other nodes have.
-   *
-   * @param except a content that does not count, because it was published in vain
-   * @return whether it has come
+   * Waits until this node receives a version newer than the given one, which other nodes are known to have.
+   * @param except content to ignore, because its publication lost a conflict
+   * @return whether a newer version arrived in time
    */
   boolean awaitNewer(Key key, Version version, Optional<JsonObject> except)
       throws InterruptedException {
@@ -146,7 +150,9 @@ public final class LocalCopy {
     return false;
   }
 
-  /** Returns the error of a command that needs the newest version, which does not come here. */
+  /**
+   * Returns the error for a command that needs the newest version when that version does not reach this node.
+   */
   FailedException behind(Key key, Version version, OutdatedException e) {
     return new FailedException(
         "%s was not changed: this node has %s, and others have %s; run it there, or see: %s"
@@ -158,21 +164,22 @@ public final class LocalCopy {
         e);
   }
 
-  /** Returns what this node has of a version by its number alone, or else any of that number. */
+  /**
+   * Returns this node's version with the given number, or a placeholder with that number if the history has none.
+   */
   Version ofNumber(Key key, long number) throws InterruptedException {
     for (Entry entry : store.history(key)) {
       if (entry.version().number() == number) {
         return entry.version();
       }
     }
-    return new Version(number, false, "f".repeat(64)); // The newest of them.
+    // The highest hash makes the placeholder the newest of all versions with this number.
+    return new Version(number, false, "f".repeat(64));
   }
 
   /**
-   * Checks a content that shall follow a version with the rules of this node, as the others do
-   * later.
-   *
-   * @throws RejectedException if they forbid it
+   * Validates the successor of a version against this node's rules, as the other nodes will later.
+   * @throws RejectedException if the rules reject it
    */
   void checkRules(Update base, Optional<JsonObject> content) throws InterruptedException {
     long next = Math.min(base.version().number() + 1, Version.MAX_NUMBER);
@@ -183,7 +190,9 @@ public final class LocalCopy {
     }
   }
 
-  /** Fails if a schema of this node rejects a content, which would be published in vain. */
+  /**
+   * Fails if one of this node's schemas rejects the content, since publishing it would be pointless.
+   */
   public void checkSchemas(Key key, JsonObject content) throws InterruptedException {
     Optional<String> reason = Factories.rules(settings).forAuthor().violation(key, content);
     if (reason.isPresent()) {
@@ -215,12 +224,16 @@ public final class LocalCopy {
     return content;
   }
 
-  /** Returns the file that programs read. */
+  /**
+   * Returns the path of the key's file, which applications read.
+   */
   public Path file(Key key) {
     return key.file(settings.value(SettingsTable.CONF_DIR));
   }
 
-  /** Returns the configuration in that file; empty if it cannot be read or is not valid. */
+  /**
+   * Returns the configuration in the key's file; empty if the file is unreadable or invalid.
+   */
   Optional<Update> unmanaged(Key key) {
     try {
       return store.file(key).update();
@@ -229,7 +242,9 @@ public final class LocalCopy {
     }
   }
 
-  /** Returns the command line of a config command about a key. */
+  /**
+   * Formats the command line of a {@code config} subcommand for a key.
+   */
   static String command(String name, Key key) {
     return "serf-handler config " + name + " " + key.product() + " " + key.name();
   }
@@ -254,9 +269,7 @@ public final class LocalCopy {
   }
 
   /**
-   * Keeps an update that is not published yet, so that other nodes can fetch it from here. The
-   * agent of this node removes it later.
-   *
+   * Stores an update that is not yet published, so that other nodes can fetch it from this node. The local daemon removes it later.
    * @throws FailedException if this node does not belong to the product, or the update is too long
    */
   void offer(Update update, ProductNodes fleet) throws InterruptedException {

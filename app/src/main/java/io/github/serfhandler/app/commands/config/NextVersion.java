@@ -12,23 +12,21 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Finds the next version of a key from what the nodes have. Immutable.
- *
- * @param newest the newest version in this node's files or in an answer; empty if there is none
- * @param rejected highest number that a node has rejected or tries; -1 if there is none
- * @param isUnknown whether this node does not have the key and no other node has answered
+ * Determines the next version number of a key from the versions that the nodes have. Immutable.
+ * @param newest the newest version in this node's files or in a response; empty if there is none
+ * @param rejected the highest number that a node has rejected or staged; -1 if there is none
+ * @param isUnknown whether this node lacks the key and no other node responded
  */
 record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isUnknown) {
-  /** Counters, and dates such as 20261217, do not jump further than this. */
+  /**
+   * The largest plausible jump in version numbers. It allows for counters and for dates such as 20261217.
+   */
   static final long MAX_STEP = 1_000_000_000;
 
   /**
-   * Evaluates answers. Any member can claim any version: with trusted keys a version needs a
-   * signature, or most nodes have it since before there were keys; without, it must not be far
-   * above that of this node, unless most nodes agree.
-   *
+   * Evaluates the nodes' responses, which are not trusted because any member can claim any version. With trusted keys, a version must be signed, or be on most nodes because it predates the keys. Without them, it must not be far above this node's version, unless most nodes agree.
    * @param local the version on this node
-   * @param warnings receives a line for each answer that is ignored
+   * @param warnings receives a line for each ignored response
    */
   static NextVersion of(
       Key key,
@@ -44,7 +42,7 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
       if (status == null) {
         continue;
       }
-      // A lower number than that on its way would lose against it.
+      // Include staged versions: a lower number would lose against a rolling update in progress.
       long number = Math.max(status.rejected().orElse(-1L), status.trying());
       if (number < Version.MAX_NUMBER
           && !trust.requiresSignature()
@@ -77,7 +75,9 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
     return new NextVersion(key, newest, rejected, isUnknown);
   }
 
-  /** Nodes that do not answer count, too: a single answer must not decide. */
+  /**
+   * Returns whether a majority of nodes has this version. Silent nodes are included in the total, so that a single response cannot decide.
+   */
   private static boolean isOnMostNodes(Version version, ProductNodes.Answers answers) {
     long agreeing =
         answers.statuses().values().stream()
@@ -98,7 +98,9 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
     return number <= plausible || 2 * agreeing > answers.statuses().size();
   }
 
-  /** Returns the number after the newest one; fails if it cannot be known. */
+  /**
+   * Returns the next version number. Fails if the newest version is unknown.
+   */
   long number() {
     if (isUnknown) {
       throw new FailedException(
@@ -109,8 +111,7 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
   }
 
   /**
-   * Fails if the nodes would ignore an update, or have another content under its number. The same
-   * version can be sent again.
+   * Fails if the nodes would ignore the update as outdated, or have different content under its number. Resending an identical version is allowed.
    */
   void checkNewer(Update update) {
     Version known = newest.orElse(null);
@@ -129,7 +130,9 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
     throw new FailedException("cannot publish " + update + ": " + known + " is known" + remedy);
   }
 
-  /** Fails if there is a newer version than the one that an update is made from. */
+  /**
+   * Fails if a version exists that is newer than the one an update was derived from.
+   */
   void checkBase(Version base) {
     if (newest.isPresent() && newest.get().isNewerThan(base)) {
       throw new OutdatedException(

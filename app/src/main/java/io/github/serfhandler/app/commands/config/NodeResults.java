@@ -39,8 +39,7 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * What the nodes have done with an update, for {@code --wait}: asks them until each has applied or
- * rejected it, or has had its time. Without that option it has no nodes. Not thread-safe.
+ * Collects each node's result for an update, for {@code --wait}. It polls the nodes until each has applied the update, rejected it or timed out. Without {@code --wait} it tracks no nodes. Not thread-safe.
  */
 final class NodeResults {
   static final Setting<Boolean> WAIT =
@@ -71,10 +70,14 @@ final class NodeResults {
           null,
           "with --wait, wait only for nodes with this tag; may be repeated");
 
-  /** Enough for a node that works; who is silent may be starting. */
+  /**
+   * Default timeout for a silent node. It is ample for a healthy node, and allows for one that is starting.
+   */
   private static final Duration SHORT = Duration.ofSeconds(5);
 
-  /** For who restarts a program or waits for its turn; it ends by itself, or fails. */
+  /**
+   * Default timeout for a node that is restarting a program or waiting for its slot to do so. The node itself ends that wait or reports a failure.
+   */
   private static final Duration PLANNED = Duration.ofDays(1);
 
   /** Default maximum time until all nodes have fetched an update. */
@@ -86,18 +89,19 @@ final class NodeResults {
   private final ProductNodes fleet;
   private final Update update;
 
-  /** The results of the nodes that are waited for, by their names. */
+  /**
+   * The result of each awaited node, by node name.
+   */
   private final SortedMap<String, Result> results = new TreeMap<>(NaturalOrder.INSTANCE);
 
-  /** Whether it is said why this takes long. */
+  /**
+   * Whether the reason for the long wait has been printed.
+   */
   private boolean isExplained;
 
   /**
-   * What a node did with the update: {@code applied}, {@code stored} if its files or programs do
-   * not follow it yet, {@code rejected}, {@code silent}, or {@code absent} if the node has only
-   * Serf.
-   *
-   * @param patience how long a command waits by default for another result
+   * A node's result for the update: {@code applied}, {@code stored} if its files or programs do not reflect it yet, {@code rejected}, {@code silent}, or {@code absent} if the node runs only the Serf agent.
+   * @param patience how long the command waits by default for this result to change
    */
   private record Result(String word, String reason, Duration patience) {
     static final Result NO_ANSWER = new Result("silent", "no answer in time", SHORT);
@@ -109,7 +113,9 @@ final class NodeResults {
       return new Result("silent", reason, SHORT);
     }
 
-    /** Its handler is busy, and will take the update. */
+    /**
+     * Returns the result for a node whose handler is busy and will process the update later.
+     */
     static Result busy(String reason) {
       return new Result("silent", "busy: " + reason, FETCH_TIMEOUT);
     }
@@ -118,7 +124,9 @@ final class NodeResults {
       return new Result("rejected", reason, Duration.ZERO);
     }
 
-    /** All goes as planned there, and the node knows how long that can take. */
+    /**
+     * Returns the result for a node that is applying the update normally and enforces its own timeout.
+     */
     static Result planned(String reason) {
       return new Result(
           "stored", "stored, but " + LegacyReasons.readPending(reason).text(), PLANNED);
@@ -129,16 +137,17 @@ final class NodeResults {
           "stored", "stored, but " + LegacyReasons.readPending(reason).text(), FETCH_TIMEOUT);
     }
 
-    /** Whether it can still change. */
+    /**
+     * Returns whether this result can still change.
+     */
     boolean isOpen() {
       return word.equals("silent") || word.equals("stored");
     }
   }
 
   /**
-   * Selects the nodes by the options, before the update is sent.
-   *
-   * @throws FailedException if there is none to wait for
+   * Selects the nodes to wait for from the options. Call before the update is sent.
+   * @throws FailedException if there is no node to wait for
    */
   NodeResults(Invocation invocation, ProductNodes fleet, Update update) {
     this.invocation = invocation;
@@ -191,7 +200,9 @@ final class NodeResults {
     return expected;
   }
 
-  /** Sends the update as a query that the nodes answer with their result. */
+  /**
+   * Sends the update as a query, to which each node responds with its result.
+   */
   void query(Payload payload, long start) {
     ClusterQuery.Answers found =
         fleet.query(
@@ -225,7 +236,9 @@ final class NodeResults {
     return Result.silent("it answered: " + answer);
   }
 
-  /** Asks the nodes for their status until all have the update, or have had their time. */
+  /**
+   * Polls the nodes until each has a final result or has timed out.
+   */
   void await(long start) throws InterruptedException {
     Set<String> missing = missing(start);
     while (!missing.isEmpty()) {
@@ -238,7 +251,7 @@ final class NodeResults {
         String text = "%d of %d; %s: %s".formatted(done, results.size(), node, result.reason());
         fleet.showProgress(text);
         if (!isExplained && result.patience().equals(PLANNED) && !StandardStreams.errIsTerminal()) {
-          isExplained = true; // For the log of a pipeline.
+          isExplained = true; // Without a terminal, print the progress once for the pipeline's log.
           invocation.note(SafeText.escape(text));
         }
         TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL.toNanos());
@@ -246,7 +259,9 @@ final class NodeResults {
     }
   }
 
-  /** Returns the nodes that still have time to apply the update. */
+  /**
+   * Returns the nodes that have no final result and have not timed out.
+   */
   private Set<String> missing(long start) {
     Duration passed = Duration.ofNanos(System.nanoTime() - start);
     Set<String> missing = ProductNodes.names();
@@ -260,13 +275,17 @@ final class NodeResults {
     return missing;
   }
 
-  /** Returns how long a question may last: 0 for as long as the Serf agent waits. */
+  /**
+   * Returns the timeout for the next query; 0 means the Serf agent's default.
+   */
   private Duration limit(long start) {
     Duration passed = Duration.ofNanos(System.nanoTime() - start);
     return invocation.given(TIMEOUT).map(timeout -> limit(timeout, passed)).orElse(Duration.ZERO);
   }
 
-  /** The last one has time for an answer, too: each node logs a warning for one that is late. */
+  /**
+   * Returns the timeout for a query, given the total timeout and the elapsed time. Even the last query allows time for a response, because each node logs a warning about a late one.
+   */
   static Duration limit(Duration timeout, Duration passed) {
     Duration left = timeout.minus(passed);
     Duration least = Collections.min(List.of(timeout, POLL_INTERVAL));
@@ -278,7 +297,7 @@ final class NodeResults {
         fleet
             .ask(update.key().toString(), nodes, limit(start))
             .knowing(Optional.of(update.version()));
-    for (String node : nodes) { // Others have answered before.
+    for (String node : nodes) { // Other nodes already have their results.
       ConfigStatus status = answers.statuses().get(node);
       String error = answers.errors().getOrDefault(node, "");
       String work = answers.busy().get(node);
@@ -314,7 +333,9 @@ final class NodeResults {
                 : reason);
   }
 
-  /** Returns a row for each node with the update, and then one for each reason. */
+  /**
+   * Builds a table with one row for each node that applied the update, followed by one row for each other result.
+   */
   private Rows table() {
     Rows rows = new Rows("node", "result", "reason");
     Map<Result, List<String>> others = new LinkedHashMap<>();
@@ -331,7 +352,9 @@ final class NodeResults {
     return rows;
   }
 
-  /** Says that the other nodes get the update, too: {@code --nodes} sounds as if they did not. */
+  /**
+   * Notes that unselected nodes also receive the update, since {@code --nodes} suggests otherwise.
+   */
   private void explainSelection() {
     SortedSet<String> others = ProductNodes.names();
     others.addAll(fleet.of(update.key().product()));
@@ -347,7 +370,9 @@ final class NodeResults {
     }
   }
 
-  /** Asks Serf about the nodes that have not answered; for when the waiting is over. */
+  /**
+   * Adds Serf's member status to the results of silent nodes. Call after the wait.
+   */
   void explainSilence() {
     List<String> silent =
         results.keySet().stream()
@@ -364,7 +389,9 @@ final class NodeResults {
     return rows.json();
   }
 
-  /** Prints them as a table. */
+  /**
+   * Prints the results as a table.
+   */
   void print(boolean isSent) {
     if (!results.isEmpty()) {
       table().printTable(invocation.out());

@@ -3,7 +3,9 @@ package io.github.serfhandler.app.commands.config;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.config.Version;
 
-/** Somebody else has published a newer version than the one that an update is made from. */
+/**
+ * Thrown when another publisher has published a newer version than the one an update was derived from.
+ */
 final class OutdatedException extends FailedException {
   private static final long serialVersionUID = 1L;
 

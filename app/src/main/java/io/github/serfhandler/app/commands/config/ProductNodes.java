@@ -53,20 +53,27 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes of the cluster: asks them which configuration they have, and sends them updates.
- * Members are read once, when it is created. Not thread-safe.
+ * Queries the cluster's nodes for their configuration status, and sends them updates. The member list is read once, on construction. Not thread-safe.
  */
 public final class ProductNodes {
-  /** Start of an answer with which a node rejects a query. */
+  /**
+   * Prefix of a response with which a node rejects a query.
+   */
   static final String ERROR = "error: ";
 
-  /** Why an alive node answers nothing. */
+  /**
+   * The reason shown for an alive node that responds to no query.
+   */
   public static final String NO_AGENT = "no serf-handler answers there";
 
-  /** Why a node that answers about its configuration does not answer another question. */
+  /**
+   * The reason shown for a node that responds to the configuration status query but not to another query.
+   */
   public static final String OLDER = "its serf-handler does not answer this, as older versions do";
 
-  /** Why nobody has to wait for a node, see {@link #runsNone}. */
+  /**
+   * The reason shown for a node that is not waited for, see {@link #runsNone}.
+   */
   static final String NEVER_RAN = "serf-handler has never run there";
 
   private static final String CLEAR_LINE = "\r\u001b[K";
@@ -77,19 +84,27 @@ public final class ProductNodes {
   private final Catalog catalog;
   private boolean warned;
 
-  /** See {@link #runsNone}; null before the first question. */
+  /**
+   * The nodes that run only the Serf agent, see {@link #runsNone}; null until first needed.
+   */
   private @Nullable Set<String> serfOnly;
 
-  /** The nodes where nothing has ever answered; read with {@link #serfOnly}, which it includes. */
+  /**
+   * The nodes that have never responded to a query. A superset of {@link #serfOnly}, loaded together with it.
+   */
   private final Set<String> unheard = new HashSet<>();
 
-  /** Whether a node knows only the messages and signatures of the first format. */
+  /**
+   * Whether some node supports only the legacy format of messages and signatures.
+   */
   private boolean hasFirstFormat;
 
   /** The result of {@link #identity}, once it is known. */
   private Optional<String> identity = Optional.empty();
 
-  /** Reads the members from the agent. Progress is shown on standard error. */
+  /**
+   * Reads the member list from the Serf agent. Query progress is shown on standard error.
+   */
   public ProductNodes(SerfClient client, Invocation invocation) {
     this.client = client;
     this.invocation = invocation;
@@ -98,19 +113,20 @@ public final class ProductNodes {
   }
 
   /**
-   * Answers of nodes about their configuration, by the names of the nodes. Immutable.
-   *
-   * @param statuses the answers
-   * @param errors other answers: the error of a node, or what another program answered
-   * @param busy the nodes that cannot answer yet, and why
-   * @param silent the nodes that did not answer
+   * The responses to a configuration status query, by node name. Immutable.
+   * @param statuses the valid responses
+   * @param errors other responses: a node's error, or the output of another program
+   * @param busy the nodes that cannot respond yet, with the reason
+   * @param silent the nodes that did not respond
    */
   public record Answers(
       SortedMap<String, ConfigStatus> statuses,
       SortedMap<String, String> errors,
       SortedMap<String, String> busy,
       SortedSet<String> silent) {
-    /** Before a question. */
+    /**
+     * No responses, for use before any query.
+     */
     static final Answers NONE =
         new Answers(new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), names());
 
@@ -123,7 +139,9 @@ public final class ProductNodes {
       return NextVersion.of(key, Optional.empty(), this, trust, warning -> {}).newest();
     }
 
-    /** Returns the nodes with an earlier version of this program, by answers about a key. */
+    /**
+     * Returns the nodes that run an older release, judging by their responses about a key.
+     */
     public SortedSet<String> earlier() {
       SortedSet<String> nodes = names();
       nodes.addAll(statuses.keySet());
@@ -131,7 +149,9 @@ public final class ProductNodes {
       return nodes;
     }
 
-    /** Returns these answers, see {@link ConfigStatus#knowing}. */
+    /**
+     * Returns a copy with {@link ConfigStatus#knowing} applied to each response.
+     */
     public Answers knowing(Optional<Version> version) {
       if (version.isEmpty()) {
         return this;
@@ -141,7 +161,9 @@ public final class ProductNodes {
       return new Answers(known, errors, busy, silent);
     }
 
-    /** Returns the fleet for signatures: as this node says, or else as most nodes do. */
+    /**
+     * Returns the cluster identity for signatures: the one that this node reports, or else the most common one.
+     */
     private Optional<String> fleetIdentity(String self) {
       ConfigStatus own = statuses.get(self);
       if (own != null && own.fleet().isPresent()) {
@@ -183,9 +205,8 @@ public final class ProductNodes {
   }
 
   /**
-   * Asks nodes which versions are on their way. They forget one soon after its last message.
-   *
-   * @return empty if no node answers
+   * Queries nodes for the rolling updates in progress. Nodes forget a rolling update soon after its last message.
+   * @return empty if no node responds
    */
   Optional<List<RolloutProgress>> rollouts(Collection<String> nodes) {
     ClusterQuery.Answers found = query(Queries.STATUS.request(""), nodes, false);
@@ -206,7 +227,9 @@ public final class ProductNodes {
     return names;
   }
 
-  /** Returns the failed nodes that see one of these products by their tags. */
+  /**
+   * Returns the failed nodes whose tags subscribe to one of these products.
+   */
   public SortedSet<String> failed(Collection<String> products) {
     SortedSet<String> names = names();
     for (Node node : catalog.nodes()) {
@@ -236,16 +259,13 @@ public final class ProductNodes {
   }
 
   /**
-   * Asks all nodes for their status, until the expected ones have answered or the time is over.
-   * Nodes that have only Serf do not count as silent; nor do those that this question shows to be
-   * such.
-   *
+   * Queries all nodes for their status, until the expected ones have responded or the timeout expires. Nodes that run only the Serf agent are not reported as silent, including those that this query reveals as such.
    * @param subject the payload of the query, see {@link ConfigStatus}
-   * @param timeout 0 for as long as the Serf agent waits
+   * @param timeout 0 for the Serf agent's default
    */
   Answers ask(String subject, Collection<String> expected, Duration timeout) {
     Answers answers = ask(subject, expected, true, timeout);
-    if (timeout.isZero()) { // They have had the whole time.
+    if (timeout.isZero()) { // These nodes stayed silent for the full timeout.
       answers.silent.stream().filter(unheard::contains).forEach(serfOnly()::add);
     }
     SortedSet<String> silent = new TreeSet<>(answers.silent);
@@ -254,10 +274,8 @@ public final class ProductNodes {
   }
 
   /**
-   * Asks all nodes for their version of a key, before it is changed. If all nodes of its product
-   * seem to have only Serf, they get the whole time: nobody else can tell the version.
-   *
-   * @param timeout 0 for as long as the Serf agent waits
+   * Queries all nodes for their version of a key before it is changed. If all nodes of the product seem to run only the Serf agent, this still waits for them, because no other node can report the version.
+   * @param timeout 0 for the Serf agent's default
    */
   Answers askBeforeChange(Key key, Duration timeout) {
     SortedSet<String> nodes = of(key.product());
@@ -271,8 +289,7 @@ public final class ProductNodes {
   }
 
   /**
-   * Asks only these nodes for their version of a key. If all seem to have only Serf, they get the
-   * whole time: nobody else can tell the version.
+   * Queries only the given nodes for their version of a key. If all of them seem to run only the Serf agent, this still waits for them, because no other node can report the version.
    */
   public Answers ask(Key key, Collection<String> nodes, Duration timeout) {
     if (serfOnly().containsAll(nodes)) {
@@ -326,9 +343,8 @@ public final class ProductNodes {
   }
 
   /**
-   * Returns why nodes do not answer about their configuration, as far as the Serf agent tells now.
-   *
-   * @param nodes alive ones, as this node saw them before
+   * Returns why nodes do not respond to the configuration status query, based on their current Serf status.
+   * @param nodes nodes that were alive when the member list was last read
    */
   SortedMap<String, String> explainSilence(Collection<String> nodes) {
     SortedMap<String, String> reasons = new TreeMap<>(NaturalOrder.INSTANCE);
@@ -341,22 +357,22 @@ public final class ProductNodes {
   }
 
   /**
-   * Returns whether a node has only Serf, see {@link SerfOnlyNodes}, and has not answered this
-   * object. {@code status} does not miss a serf-handler there either.
+   * Returns whether a node runs only the Serf agent (see {@link SerfOnlyNodes}) and has not responded to any query of this object. {@code status} does not report serf-handler as missing on such a node either.
    */
   boolean runsNone(String node) {
     return serfOnly().contains(node);
   }
 
-  /** Waits for these nodes as for all others, although they may have only Serf. */
+  /**
+   * Makes queries wait for these nodes, even if they seem to run only the Serf agent.
+   */
   public void expect(Collection<String> nodes) {
     serfOnly().removeAll(nodes);
     unheard.removeAll(nodes);
   }
 
   /**
-   * Returns those of some nodes that say within a second that they have the first version, which
-   * knows no question but that about its configuration.
+   * Returns those of the given nodes that identify themselves within one second as running the first release, which supports only the configuration status query.
    */
   public Set<String> withFirstVersion(Collection<String> nodes, String product) {
     var request = Queries.Config.STATUS.request(product).timeout(Duration.ofSeconds(1));
@@ -365,7 +381,9 @@ public final class ProductNodes {
     return older.keySet();
   }
 
-  /** Returns the nodes of {@link #runsNone}. */
+  /**
+   * Returns the nodes for which {@link #runsNone} is true.
+   */
   Set<String> serfOnly() {
     if (serfOnly == null) {
       KnownNodes saved = ClusterReport.knownNodes(invocation.settings());
@@ -379,8 +397,7 @@ public final class ProductNodes {
   }
 
   /**
-   * Returns why nodes do not answer another question than that about their configuration, which all
-   * versions of serf-handler answer.
+   * Returns why nodes did not respond to some other query. It probes them with the configuration status query, which all releases support.
    */
   public SortedMap<String, String> explainMissingAnswers(Collection<String> nodes) {
     SortedMap<String, String> reasons = explainSilence(nodes);
@@ -395,9 +412,8 @@ public final class ProductNodes {
   }
 
   /**
-   * Asks nodes, and shows on a terminal how many have answered.
-   *
-   * @param isForAll whether the others are asked, too, and can answer until these have
+   * Sends a query and, on a terminal, shows how many nodes have responded.
+   * @param isForAll whether all other nodes also receive the query and may respond until the expected ones have
    */
   public ClusterQuery.Answers query(
       QueryRequest.Builder question, Collection<String> expected, boolean isForAll) {
@@ -423,12 +439,16 @@ public final class ProductNodes {
     }
   }
 
-  /** Shows the number of answers on one line of a terminal; removes it if none are expected. */
+  /**
+   * Shows the number of responses in the progress line, or clears the line if none are expected.
+   */
   private void showProgress(int answered, int expected) {
     showProgress(expected > 0 ? answered + " of " + expected : "");
   }
 
-  /** Shows a text on one line of a terminal, in place of the last one. */
+  /**
+   * Replaces the progress line, if standard error is a terminal.
+   */
   void showProgress(String text) {
     if (StandardStreams.errIsTerminal()) {
       invocation.err().print(CLEAR_LINE + SafeText.shorten(SafeText.replace(text, ' '), 79));
@@ -441,8 +461,7 @@ public final class ProductNodes {
   }
 
   /**
-   * Warns, once, if an answer is not from serf-handler. Serf delivers only the first answer of a
-   * node, so an event handler that answers every query hides that of serf-handler.
+   * Warns once if a response is not from serf-handler. Serf delivers only a node's first response, so an event handler that responds to every query masks serf-handler's.
    */
   void warnIfForeign(String node, String answer) {
     if (!warned && !answer.startsWith(ERROR)) {
@@ -454,8 +473,7 @@ public final class ProductNodes {
   }
 
   /**
-   * Returns the fleet to sign for, as this node, the answers or else any node names it; empty if
-   * none does.
+   * Returns the cluster identity to sign for, taken from this node, from the given responses or else from any node; empty if no node has one.
    */
   public Optional<String> identity(Answers answers) {
     identity =
@@ -467,13 +485,9 @@ public final class ProductNodes {
   }
 
   /**
-   * Signs an update if there is a signing key. As long as nodes of the first format are in the
-   * fleet and {@code config.fleet} is not set, the signature has that format, so that all accept
-   * it.
-   *
-   * @param answers name the fleet to sign for if this node does not know it; if nobody does, it is
-   *     a new one, which is not stored: the next command may publish to another fleet
-   * @throws RejectedException if this node would not accept the update; others trust the same keys
+   * Signs an update if a signing key is configured. While the cluster has legacy nodes and {@code config.fleet} is not set, the signature uses the legacy format, so that all nodes accept it.
+   * @param answers supply the cluster identity if this node does not know it; if no node does, a new identity is used but not stored, because the next command may publish to another cluster
+   * @throws RejectedException if this node would not accept the update, since the others trust the same keys
    */
   public Update sign(Update update, Answers answers) {
     Settings settings = invocation.settings();
@@ -489,7 +503,9 @@ public final class ProductNodes {
     return signed;
   }
 
-  /** Returns the signing key for this fleet, as {@link #sign} uses it; empty without one. */
+  /**
+   * Returns the signing key bound to this cluster, as {@link #sign} uses it; empty if none is configured.
+   */
   Optional<SigningKey> signer(Answers answers) {
     Settings settings = invocation.settings();
     return Factories.signingKey(settings)
@@ -500,7 +516,9 @@ public final class ProductNodes {
                     : identity(answers).map(key::forFleet).orElse(key));
   }
 
-  /** Returns the message that {@link #send} would send, or throws as that. */
+  /**
+   * Returns the message that {@link #send} would send. Like that method, it throws if the update is too long.
+   */
   Publisher.Message messageOf(Update update) {
     return new Publisher(client, Factories.limits(invocation.settings()))
         .messageOf(update, self(), servesPeers());

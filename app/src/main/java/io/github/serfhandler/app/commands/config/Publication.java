@@ -33,9 +33,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the update that a command publishes: asks the nodes for their version, checks that the
- * change is allowed, and signs it. {@link InstantPublication} or {@link RollingPublication} sends
- * it, or {@link DryRun} shows what it would do. Not thread-safe.
+ * Builds the update that a command publishes: queries the nodes for their version, checks that the change is allowed, and signs it. {@link InstantPublication} or {@link RollingPublication} sends the update, or {@link DryRun} shows what it would do. Not thread-safe.
  */
 public final class Publication {
   private static final Setting<Long> VERSION =
@@ -77,34 +75,41 @@ public final class Publication {
           ALL_AT_ONCE,
           Rows.FORMAT);
 
-  /** The same for one that can also publish in turns. */
+  /**
+   * The options of a command that publishes and also supports rolling updates.
+   */
   static final List<Setting<?>> ROLLING_OPTIONS =
       Stream.concat(
               OPTIONS.stream(), Stream.of(RollingPublication.ROLLING, RollingPublication.SOAK))
           .toList();
 
   /**
-   * How long nodes get once more if the command would fail without an answer. The first answer of
-   * an agent on a busy machine can take longer than Serf waits.
+   * Timeout of a second query when the command would otherwise fail for lack of a response. On a busy machine, a daemon's first response can take longer than Serf's default timeout.
    */
   private static final Duration LAST_CHANCE = Duration.ofSeconds(5);
 
   private final Invocation invocation;
 
-  /** The command as somebody has typed it, without options that do not matter. */
+  /**
+   * The command line to suggest in messages, without irrelevant options.
+   */
   private final String command;
 
   private final Settings settings;
   private final ProductNodes fleet;
   private final LocalCopy local;
 
-  /** The version that the content is made from, which must be the newest; empty for any. */
+  /**
+   * The version that the content was derived from, which must still be the newest; empty to replace any version.
+   */
   private final Optional<Version> base;
 
   /** The key that is being imported; null for other commands. */
   private @Nullable ImportedKey imported;
 
-  /** An update is published, but some nodes have not confirmed it. */
+  /**
+   * Thrown when an update was published but some nodes have not confirmed it.
+   */
   public static final class UnconfirmedException extends FailedException {
     private static final long serialVersionUID = 1L;
 
@@ -124,14 +129,13 @@ public final class Publication {
   }
 
   /**
-   * Publishes a content or a deletion.
-   *
-   * @param command the command line, to which an option can be added
+   * Publishes new content or a deletion.
+   * @param command the command line for messages, to which an option can be appended
    * @param content empty to delete the key
-   * @param base the version that the content is made from; empty if it may replace any
+   * @param base the version that the content was derived from; empty to replace any version
    * @return the exit status
-   * @throws OutdatedException if it is not the newest one; then nothing has changed
-   * @throws UnconfirmedException if it is published, but not on all nodes that are waited for
+   * @throws OutdatedException if {@code base} is not the newest version; nothing has changed in that case
+   * @throws UnconfirmedException if the update was published but not confirmed by all awaited nodes
    */
   static int run(
       Invocation invocation,
@@ -143,7 +147,9 @@ public final class Publication {
     return run(invocation, command, key, content, base, List.of());
   }
 
-  /** The same, which also prints lines about the content when it is clear that it can be sent. */
+  /**
+   * Publishes new content or a deletion, and prints {@code lines}, which describe the change, once the update has passed its checks.
+   */
   static int run(
       Invocation invocation,
       String command,
@@ -214,8 +220,7 @@ public final class Publication {
   }
 
   /**
-   * Fails if a content that is made from a version could not be published now, as {@link #run}
-   * does. For a command that asks somebody for the content first.
+   * Fails, as {@link #run} would, if content derived from {@code base} could not be published. Meant for commands that must check this before they prompt for the content.
    */
   static void check(Invocation invocation, String command, Key key, Version base)
       throws InterruptedException {
@@ -232,7 +237,9 @@ public final class Publication {
     }
   }
 
-  /** Checks that the options fit together, and returns whether to publish in turns. */
+  /**
+   * Checks the options for conflicts, and returns whether a rolling update was requested.
+   */
   private static boolean checkOptions(Invocation invocation) {
     boolean isRolling = invocation.value(RollingPublication.ROLLING);
     for (Setting<?> option :
@@ -256,13 +263,14 @@ public final class Publication {
   }
 
   /**
-   * What the nodes say about a key.
-   *
-   * @param next the version that can follow
+   * What the nodes report about a key.
+   * @param next the next version that can be published
    */
   private record Known(ProductNodes.Answers answers, NextVersion next) {}
 
-  /** Asks the nodes for their version, and fails if that of the content is not the newest. */
+  /**
+   * Queries the nodes for their version, and fails if the base version is not the newest.
+   */
   private Known ask(Key key) throws InterruptedException {
     SortedSet<String> nodes = fleet.of(key.product());
     if (nodes.isEmpty()) {
@@ -273,7 +281,7 @@ public final class Publication {
                   Nearest.hint(key.product(), List.copyOf(fleet.byProduct().keySet()))));
     }
     Optional<Version> own = local.store().newest(key);
-    // All of them: the one that answers last may be the one that wants changes in turns.
+    // Wait for all nodes, because the last to respond may be the one that requires rolling updates.
     ProductNodes.Answers answers = fleet.askBeforeChange(key, Duration.ZERO).knowing(own);
     if (own.isEmpty()
         && answers.statuses().isEmpty()
@@ -291,10 +299,9 @@ public final class Publication {
   }
 
   /**
-   * What to publish.
-   *
-   * @param isUnchanged whether the nodes have this content already, so that nothing is sent
-   * @param answers what they have said before
+   * The update to publish.
+   * @param isUnchanged whether the nodes already have this content, so that nothing is sent
+   * @param answers the nodes' responses to the version query
    */
   private record Plan(Update update, boolean isUnchanged, ProductNodes.Answers answers) {}
 
@@ -335,7 +342,9 @@ public final class Publication {
     }
   }
 
-  /** Adds who publishes and why. If somebody has given a reason, says where it will be missing. */
+  /**
+   * Adds the author and the message to an update. Warns if a message is truncated or will not reach all nodes.
+   */
   private Update withAuthor(Update signed, Set<String> earlier) {
     String subject = FreeText.firstLine(invocation.given(MESSAGE).orElse("")).strip();
     String message = FreeText.truncate(subject, Authorship.MAX_LENGTH);
@@ -362,7 +371,9 @@ public final class Publication {
     return update;
   }
 
-  /** Fails if this node, or one that has answered, wants changes of a key in turns. */
+  /**
+   * Fails if this node or any responding node requires rolling updates for the key.
+   */
   private void checkTurns(Key key, boolean isDeletion, ProductNodes.Answers answers) {
     if (invocation.value(ALL_AT_ONCE)) {
       return;
@@ -390,13 +401,12 @@ public final class Publication {
   }
 
   /**
-   * Returns whether all nodes that have answered have a version, in the same order and with a
-   * signature that still counts, so that there is nothing to publish.
+   * Returns whether there is nothing to publish, because every responding node has this version with the same field order and a signature that is still valid.
    */
   private boolean isEverywhere(Update update, ProductNodes.Answers answers) {
     Trust trust = Factories.trust(settings);
     boolean isSigned = trust.requiresSignature() || Factories.signingKey(settings).isPresent();
-    // Who does not know which keys the nodes trust now can only rely on the own one.
+    // Without a list of trusted keys, only a signature by this command's own key is known to be valid.
     Optional<String> own =
         isSigned && !trust.requiresSignature()
             ? fleet.sign(update, answers).signature()
@@ -419,7 +429,9 @@ public final class Publication {
     return !answers.statuses().isEmpty();
   }
 
-  /** After a change of config.fleet, each value has to be published once more. */
+  /**
+   * Returns whether a signature is for the current cluster identity. After config.fleet changes, each value must be published again.
+   */
   private boolean isSignedForFleet(Optional<String> signature, ProductNodes.Answers answers) {
     return signature.isPresent()
         && signature.flatMap(FleetIdentity::ofSignature).equals(fleet.identity(answers));

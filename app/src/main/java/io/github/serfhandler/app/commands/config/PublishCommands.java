@@ -41,7 +41,9 @@ public final class PublishCommands {
 
   private PublishCommands() {}
 
-  /** Creates a command that publishes, with the options for that. */
+  /**
+   * Creates a command with the options and settings needed for publishing.
+   */
   public static Command command(String name, String summary, Command.Work work) {
     return new Command(name, summary, work)
         .options(Publication.OPTIONS.toArray(new Setting<?>[0]))
@@ -50,7 +52,9 @@ public final class PublishCommands {
                 + " config.event_limit config.query_limit");
   }
 
-  /** Returns options and {@code --dry-run}. */
+  /**
+   * Returns the given options plus {@code --dry-run}.
+   */
   static Setting<?>[] withDryRun(List<Setting<?>> options) {
     return Stream.concat(Stream.of(DryRun.OPTION), options.stream()).toArray(Setting<?>[]::new);
   }
@@ -82,7 +86,9 @@ public final class PublishCommands {
     return Publication.run(invocation, command, key, Optional.of(content), base);
   }
 
-  /** Compares a content with the version that it is made from, or else with the newest one. */
+  /**
+   * Warns about rounded numbers by comparing the content with its base version, or else with the newest version.
+   */
   private static void warnOfChangedNumbers(
       Invocation invocation, Key key, ConfigStore store, Optional<Version> base, JsonObject content)
       throws InterruptedException {
@@ -114,7 +120,9 @@ public final class PublishCommands {
     }
   }
 
-  /** Fails if somebody has left out the key, so that the file is in its place. */
+  /**
+   * Fails if the user omitted the key, so that the file name took its place.
+   */
   private static void requireKey(String product, String key) {
     if (key.contains(".") && Files.isRegularFile(Path.of(key))) {
       throw new FailedException(
@@ -128,7 +136,9 @@ public final class PublishCommands {
     return bytes(file, Update.MAX_FILE_BYTES, invocation);
   }
 
-  /** Reads at most one byte more than a maximum. */
+  /**
+   * Reads at most {@code max + 1} bytes from a file, or from standard input for {@code -}.
+   */
   public static byte[] bytes(String file, int max, Invocation invocation) {
     boolean isStandardInput = file.equals(STANDARD_INPUT);
     String name = isStandardInput ? "standard input" : SafeText.escape(file);
@@ -175,7 +185,8 @@ public final class PublishCommands {
     Key key = PairNames.key(invocation);
     Optional<Long> to = invocation.given(TO);
     if (to.isEmpty() && RollingPublication.end(invocation, key)) {
-      return ExitStatus.DONE; // The version before is still the published one.
+      // A rolling update was aborted, so the previous version is still the published one.
+      return ExitStatus.DONE;
     }
     LocalCopy local = new LocalCopy(invocation);
     List<Entry> history = local.history(key);
@@ -192,7 +203,7 @@ public final class PublishCommands {
     Version newest = history.get(0).version();
     Optional<Version> previous = local.store().previous(key);
     if (previous.isPresent()) {
-      // Which version is the previous one depends on whether this node has the newest one.
+      // Pass the base version: "previous" is correct only if this node has the newest version.
       Optional<JsonObject> content = local.content(key, previous.get());
       try {
         return Publication.run(invocation, command, key, content, Optional.of(newest));

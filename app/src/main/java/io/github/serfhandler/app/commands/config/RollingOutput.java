@@ -18,9 +18,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** Prints what happens to an update that a command publishes in turns. Not thread-safe. */
+/**
+ * Prints the progress of a rolling update. Not thread-safe.
+ */
 final class RollingOutput implements RolloutCoordinator.Observer {
-  /** What a node needs besides the time of proof, for the estimate. */
+  /**
+   * Estimated time that a batch needs in addition to the soak time.
+   */
   private static final Duration EFFORT = Duration.ofSeconds(8);
 
   private final Invocation invocation;
@@ -28,20 +32,23 @@ final class RollingOutput implements RolloutCoordinator.Observer {
   private final Duration soak;
   private final Optional<Version> before;
 
-  /** How many turns were printed. */
+  /**
+   * Number of batches printed so far.
+   */
   private int turns;
 
-  /** How many nodes were printed that have the old version again. */
+  /**
+   * Number of rolled-back nodes printed so far.
+   */
   private int returned;
 
   private boolean isAnnounced;
   private boolean hasFailed;
 
   /**
-   * Creates it.
-   *
-   * @param soak how long each turn must work, for the estimate
-   * @param before what the nodes have; empty if they do not have the key
+   * Creates the output for one rolling update.
+   * @param soak how long each batch must stay healthy, used for the time estimate
+   * @param before the version that the nodes have; empty if they do not have the key
    */
   RollingOutput(
       Invocation invocation, ProductNodes fleet, Duration soak, Optional<Version> before) {
@@ -159,7 +166,9 @@ final class RollingOutput implements RolloutCoordinator.Observer {
     }
   }
 
-  /** Returns the error with which the command ends, after the line for programs. */
+  /**
+   * Prints the final JSON line, if JSON was requested, and returns the error with which the command fails.
+   */
   FailedException notPublished(Update update, Rollout rollout) {
     String reason = rollout.failure().orElse("");
     if (invocation.value(Rows.FORMAT)) {

@@ -32,8 +32,7 @@ import java.util.SortedSet;
 import java.util.function.ToLongFunction;
 
 /**
- * Publishes an update in turns for a command, or ends such a publication; a signal takes the update
- * back. {@link RollingOutput} prints what happens. Not thread-safe.
+ * Runs or aborts a rolling update for a command. A signal rolls the update back. {@link RollingOutput} prints the progress. Not thread-safe.
  */
 final class RollingPublication {
   static final Setting<Boolean> ROLLING =
@@ -53,7 +52,9 @@ final class RollingPublication {
   private final RolloutCoordinator.Options options;
   private final RollingOutput output;
 
-  /** The highest number that counts: any member can claim one, and what was taken back is over. */
+  /**
+   * The highest plausible version number. Higher ones are ignored, because any member can claim any number, and a rolled-back number cannot be reused.
+   */
   private final long maxNumber;
 
   private RollingPublication(
@@ -78,10 +79,9 @@ final class RollingPublication {
   }
 
   /**
-   * Publishes an update in turns.
-   *
-   * @param update the version that is next by what is published
-   * @param timeout how long a node may take until it works; empty for the default
+   * Publishes an update as a rolling update.
+   * @param update the update, numbered after the newest published version
+   * @param timeout how long a node may take to become healthy; empty for the default
    * @return the exit status
    */
   static int run(
@@ -94,18 +94,16 @@ final class RollingPublication {
     RollingPublication publication =
         new RollingPublication(
             invocation, client, fleet, update.key(), timeout.orElse(Rollout.TIMEOUT));
-    // If a node tries the same content already, this continues.
+    // If a node has already staged the same content, resume that rolling update.
     long number = Math.max(update.version().number(), publication.highest(KeyStatus::trying));
     return publication.publish(
         RolloutEnd.above(new LocalCopy(invocation).store(), update.withNumber(number)));
   }
 
   /**
-   * Ends the rollout of a key, whoever leads it.
-   *
-   * @return whether there was one, or one has ended by itself a short time ago: who wants to end it
-   *     does not want a version before the published one
-   * @throws FailedException if there was none, and this node has missed the version to go back to
+   * Aborts the rolling update of a key, regardless of which process coordinates it.
+   * @return whether one was in progress or was rolled back recently; in both cases the user does not want a version older than the published one
+   * @throws FailedException if there was none, and this node has missed the version to roll back to
    */
   static boolean end(Invocation invocation, Key key) throws InterruptedException {
     try (SerfClient client = Factories.client(invocation.settings())) {
@@ -120,7 +118,8 @@ final class RollingPublication {
             ended
                 > publication.highest(status -> status.version().map(Version::number).orElse(-1L));
         if (isLast) {
-          publication.takeBack(key, ended).publishEnd(); // Nobody did if the command was killed.
+          // If the coordinating command was killed, the end has not been published yet.
+          publication.takeBack(key, ended).publishEnd();
           invocation.print(
               "%s version %d was taken back already: all nodes have the published version; to go back further, add --to=VERSION (%s)"
                   .formatted(key, ended, LocalCopy.command("history", key)));
@@ -142,11 +141,8 @@ final class RollingPublication {
   }
 
   /**
-   * Returns the number of a version that is on its way, as the other nodes have heard; -1 if none
-   * is. A node that does not answer may be the only one that has it: then the published version is
-   * the good one, and the one before is not wanted.
-   *
-   * @throws FailedException if nodes are silent, and no other node can tell
+   * Returns the version number of a rolling update that the responding nodes have heard of; -1 if there is none. A silent node may be the only one that has staged it. In that case the rollback target is the published version, not its predecessor.
+   * @throws FailedException if nodes are silent and no other node can report on rolling updates
    */
   private long heard(Key key) {
     SortedSet<String> silent = ProductNodes.names();
@@ -173,7 +169,9 @@ final class RollingPublication {
         .orElse(-1);
   }
 
-  /** Fails if another node with the same version would go back less far than this one. */
+  /**
+   * Fails if another node with the same version has a more recent rollback target than this node.
+   */
   private void requireHistory(Key key, ConfigStore store) throws InterruptedException {
     Optional<Version> newest = store.newest(key);
     long own = store.previous(key).map(Version::number).orElse(-1L);
@@ -188,7 +186,9 @@ final class RollingPublication {
     }
   }
 
-  /** Returns the highest number that a node says and that can be true; -1 if none does. */
+  /**
+   * Returns the highest plausible number that any node reports; -1 if there is none.
+   */
   private long highest(ToLongFunction<KeyStatus> number) {
     return answers.statuses().values().stream()
         .flatMap(status -> status.key().stream())
@@ -215,7 +215,9 @@ final class RollingPublication {
     return ExitStatus.DONE;
   }
 
-  /** Publishes to all nodes. While the Serf agent restarts, they keep the version. */
+  /**
+   * Publishes the update to all nodes, retrying while the Serf agent restarts. The nodes keep the staged version meanwhile.
+   */
   private void send(Update signed, StopSignal stop) throws InterruptedException {
     long begin = System.nanoTime();
     while (true) {
@@ -232,7 +234,9 @@ final class RollingPublication {
     }
   }
 
-  /** Leads the rollout to its end. */
+  /**
+   * Runs the coordinator until the rolling update ends.
+   */
   private void lead(RolloutCoordinator lead, StopSignal stop) throws InterruptedException {
     try {
       for (Optional<Duration> pause = lead.step(); pause.isPresent(); pause = lead.step()) {

@@ -16,18 +16,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The command {@code config set}: makes {@link FieldEdit}s in the newest content, or in a new key,
- * and publishes the result. Stateless.
- *
- * <p>If somebody else publishes meanwhile, the changes are made again in that version, so that both
- * last. Only if the other one has changed the same members, this fails.
+ * {@code config set}: applies {@link FieldEdit}s to the newest content of a key, or to a new key, and publishes the result. Stateless.
+ * <p>If another publisher changes the key concurrently, the edits are reapplied to the new version, so that both changes survive. The command fails only if the other publisher changed the same fields.
  */
 final class SetCommand {
   private static final Setting<List<String>> REMOVE =
       Setting.option(
           "--remove", ValueTypes.texts("NAME", "\n"), null, "remove a member; may be repeated");
 
-  /** Each time, one of those that publish at the same moment has success. */
+  /**
+   * Maximum number of attempts. In each round, one of the concurrent publishers succeeds.
+   */
   private static final int MAX_ATTEMPTS = 20;
 
   private SetCommand() {}
@@ -102,7 +101,9 @@ final class SetCommand {
     return changes;
   }
 
-  /** Makes the changes one after the other. */
+  /**
+   * Applies the edits in order.
+   */
   private static List<FieldEdit.Result> apply(List<FieldEdit> changes, JsonObject base) {
     List<FieldEdit.Result> results = new ArrayList<>();
     JsonObject content = base;
@@ -114,7 +115,9 @@ final class SetCommand {
     return results;
   }
 
-  /** Fails if somebody else has changed the same members, and differently. */
+  /**
+   * Fails if a concurrent publisher has set one of the edited fields to a different value.
+   */
   private static void requireSame(
       List<FieldEdit.Result> first, List<FieldEdit.Result> now, Update base) {
     for (int i = 0; i < first.size(); i++) {

@@ -42,18 +42,26 @@ final class StatusCommand {
 
   private static final String SILENT = "silent";
 
-  /** It has only Serf, so it has no configuration. */
+  /**
+   * State of a node that runs only the Serf agent and therefore has no configuration.
+   */
   private static final String ABSENT = "absent";
 
-  /** Its handler has to finish something before it can answer. */
+  /**
+   * State of a node whose handler must finish other work before it can respond.
+   */
   private static final String BUSY = "busy";
 
   private static final String UNREADABLE = "unreadable";
 
-  /** It has the newest version, but rejects a newer one, or not all of its files follow. */
+  /**
+   * State of a node that has the newest version but rejects a newer one, or has not updated all of its files.
+   */
   private static final String NOT_APPLIED = "not applied";
 
-  /** It has the newest version, and goes on by itself: the nodes run a command in turns. */
+  /**
+   * State of a node that has the newest version and is waiting for its slot to run a staggered command. It needs no intervention.
+   */
   private static final String WAITING = "waiting";
 
   private static final String REJECTED = "rejected ";
@@ -63,7 +71,9 @@ final class StatusCommand {
   private final Invocation invocation;
   private final ProductNodes fleet;
 
-  /** The state of each node, or the worst one; empty if it is right. For the last line. */
+  /**
+   * The worst state of each node, for the summary line; empty for a node that is in sync.
+   */
   private final SortedMap<String, String> states = new TreeMap<>(NaturalOrder.INSTANCE);
 
   private StatusCommand(Invocation invocation, ProductNodes fleet) {
@@ -108,7 +118,9 @@ final class StatusCommand {
     }
   }
 
-  /** Returns the state of a node that has the newest version, and a reason why it lacks effect. */
+  /**
+   * Classifies a node that has the newest version by the reason why that version has not taken effect.
+   */
   private static String unapplied(String reason) {
     return LegacyReasons.readPending(reason).code() == Code.WAITING ? WAITING : NOT_APPLIED;
   }
@@ -124,7 +136,9 @@ final class StatusCommand {
     return nodes;
   }
 
-  /** Returns the last line; empty if all nodes have the same. */
+  /**
+   * Returns the summary line; empty if all nodes are in sync.
+   */
   private String summary(String subject, String hint) {
     if (states.isEmpty()) {
       return "no alive node belongs to " + subject + " by its tags; see: serf-handler nodes";
@@ -167,7 +181,7 @@ final class StatusCommand {
     for (Map.Entry<String, ConfigStatus> answer : answers.statuses().entrySet()) {
       if (answer.getValue().key().isPresent()) {
         trying = Math.max(trying, answer.getValue().key().get().trying());
-        members.add(answer.getKey()); // Also without the tag.
+        members.add(answer.getKey()); // Include the node even if its tag does not list the product.
         Version version = answer.getValue().key().get().version().orElse(null);
         newest = version != null && isNewer(version, newest) ? version : newest;
       }
@@ -218,7 +232,9 @@ final class StatusCommand {
         : summary(key.product(), hint(key));
   }
 
-  /** Returns what helps nodes that do not have the newest version of a key. */
+  /**
+   * Returns the remedy for nodes that do not have the newest version of a key.
+   */
   private String hint(Key key) {
     String hint =
         states.values().stream().anyMatch(state -> state.startsWith(REJECTED))
@@ -233,7 +249,9 @@ final class StatusCommand {
     return hint.isEmpty() ? "; publish it again, or see the log of the node" : hint;
   }
 
-  /** Returns the state of a node that has not told it. */
+  /**
+   * Returns the state of a node that did not report its status.
+   */
   private String withoutAnswer(String node, ProductNodes.Answers answers) {
     String error = answers.errors().get(node);
     return error != null
@@ -243,7 +261,9 @@ final class StatusCommand {
             : !answers.statuses().isEmpty() && fleet.runsNone(node) ? ABSENT : SILENT;
   }
 
-  /** Prints rows; without their last column, the reason, if none has one. */
+  /**
+   * Prints the rows, omitting the last column (the reason) if it is empty in all of them.
+   */
   private void print(List<@Nullable Object[]> cells, String... names) {
     int last = names.length - 1;
     int columns = cells.stream().anyMatch(row -> row[last] != null) ? names.length : last;
@@ -300,13 +320,16 @@ final class StatusCommand {
         firstDifferent.isEmpty() ? "" : hint + (selected.isPresent() ? " KEY" : ""));
   }
 
-  /** Returns the answers with this product: asks again if it had no room in one of them. */
+  /**
+   * Returns responses that cover this product, querying again if it did not fit into one of them.
+   */
   private ProductNodes.Answers complete(String product, ProductNodes.Answers answers) {
     for (String node : fleet.of(product)) {
       ConfigStatus status = answers.statuses().get(node);
       if (status != null && status.more() && find(product, status).isEmpty()) {
         SortedSet<String> nodes = fleet.of(product);
-        nodes.removeAll(answers.silent()); // They have had their time.
+        // Do not wait again for nodes that have already timed out.
+        nodes.removeAll(answers.silent());
         return ask(product, nodes);
       }
     }
@@ -317,7 +340,9 @@ final class StatusCommand {
     return status.products().stream().filter(row -> row.product().equals(product)).findFirst();
   }
 
-  /** Adds the nodes of a product, also those without the tag; returns whether all have the same. */
+  /**
+   * Adds a row for each node of a product, including nodes without the tag, and returns whether all are in sync.
+   */
   private boolean showProduct(
       String product, ProductNodes.Answers answers, List<@Nullable Object[]> rows) {
     SortedSet<String> members = fleet.of(product);
@@ -369,9 +394,7 @@ final class StatusCommand {
   }
 
   /**
-   * Returns the digest of the nodes with the newest versions; if they differ, that of most of them,
-   * and if several are equally common, that of this node. Nodes of the first format, which do not
-   * say how new theirs are, count like the newest.
+   * Returns the reference digest: that of the nodes with the newest versions. If those differ, the most common digest wins, and a tie goes to this node. Legacy nodes do not report how new their versions are, and are treated as having the newest.
    */
   private String newestDigest(Map<String, ProductStatus> statuses) {
     long newest = statuses.values().stream().mapToLong(ProductStatus::versions).max().orElse(0);

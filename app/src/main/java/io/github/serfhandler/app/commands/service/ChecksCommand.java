@@ -15,9 +15,13 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.registry.ServiceMonitor;
 import java.util.Optional;
 
-/** The command that prints the services of this node and whether they work. Stateless. */
+/**
+ * {@code checks}: prints the services of this node and their health. Stateless.
+ */
 public final class ChecksCommand {
-  /** The longest reason in a table, in characters. */
+  /**
+   * Maximum length of a reason in the table, in characters.
+   */
   private static final int MAX_REASON = 100;
 
   private ChecksCommand() {}
@@ -59,7 +63,7 @@ public final class ChecksCommand {
     }
     rows.print(invocation);
     if (isCurrent && hasWarning) {
-      // Many programs end with status 1 when a service is down, as grep does.
+      // Status 1 is only a warning, but many programs, such as grep, use it when a service is down.
       invocation.note(
           "A warning leaves the instance in rotation. To take it out, add \"warning: fails\" to the"
               + " check, or make the check critical (exit status 2 for a program).");
@@ -75,7 +79,9 @@ public final class ChecksCommand {
     return ExitStatus.DONE;
   }
 
-  /** Adds a service; a table has the number of its checks and the start of a long reason. */
+  /**
+   * Adds the row for a service. A table shows only the number of checks and shortens a long reason.
+   */
   private static void add(Rows rows, JsonValue service, boolean isCurrent, boolean isJson) {
     JsonArray checks = service.required("checks").asArray();
     String status =
@@ -86,7 +92,8 @@ public final class ChecksCommand {
       if (!problem.isEmpty()) {
         reason = "check " + check.required("id").asText() + ": " + problem;
       } else if (status.equals("pending") && check.required("status").asText().equals("critical")) {
-        reason = check.required("output").asText(); // Why it does not return from a drain.
+        // The check's output explains why the service has not returned from a drain.
+        reason = check.required("output").asText();
       }
     }
     rows.add(

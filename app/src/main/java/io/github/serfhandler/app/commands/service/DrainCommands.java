@@ -26,34 +26,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * {@code drain} and {@code undrain}: take services of this node out of use, and bring them back.
- * Confined to one thread.
- *
- * <p>The systemd units of applications run these commands, and systemd stops an application when
- * its {@code ExecStartPost} fails. But discovery never decides whether an application runs. So
- * {@code undrain --wait} ends like this:
- *
- * <table>
- *   <caption>Exit status</caption>
- *   <tr><td>all nodes use the service again <td>0
- *   <tr><td>it works, but is not in use: Serf is away, the whole node is drained, it failed often,
- *     a node does not follow <td>0 and a warning
- *   <tr><td>it is a standby of an active/standby service <td>0 and a note
- *   <tr><td>its checks have no result since its start <td>0 and a warning
- *   <tr><td>no {@code agent} runs that could announce it <td>0 and a warning, after five seconds
- *   <tr><td>the application has ended, which systemd reports itself <td>0 at once
- *   <tr><td>its check fails until the timeout, so that a deployment has to stop <td>1 and the
- *     reason
- *   <tr><td>until the timeout none of its users reaches it, so that the next node would be no
- *     better <td>1 and the reason
- *   <tr><td>the same in a unit, unless it listens on loopback alone: it may still start, and the
- *     word of other nodes must not stop it <td>0 and a warning
- *   <tr><td>systemd has started the application by itself, at boot or after a crash. Nobody waits
- *     for an answer, which could only stop the application again <td>0 at once
- * </table>
- *
- * <p>{@code drain --wait} fails if a node still uses the service. In a unit, this and all other
- * faults, as a full disk, are only warnings: see {@link UnitCommand}.
+ * {@code drain} and {@code undrain}: take services of this node out of rotation, and put them back. Confined to one thread.
+ * <p>Applications' systemd units run these commands, and systemd stops an application when its {@code ExecStartPost} fails. Discovery must never decide whether an application runs, so {@code undrain --wait} exits as follows: <table> <caption>Exit status</caption> <tr><td>the service is back in rotation on all nodes <td>0 <tr><td>it is healthy but out of rotation: the Serf agent is unavailable, the whole node is drained, the service has been flapping, or a node has not applied the change <td>0 and a warning <tr><td>it is a standby of an active/standby service <td>0 and a note <tr><td>its checks have had no result since it started <td>0 and a warning <tr><td>no daemon is running that could announce it <td>0 and a warning, after five seconds <tr><td>the application has exited, which systemd reports itself <td>0 immediately <tr><td>its check still fails at the timeout, so a deployment must stop <td>1 and the reason <tr><td>no consumer can reach it by the timeout, so the next node would fail too <td>1 and the reason <tr><td>no consumer can reach it, but the command runs in a unit and the service does not listen on loopback only: it may still be starting, and reports from other nodes must not stop it <td>0 and a warning <tr><td>systemd started the application automatically, at boot or after a crash: nobody is waiting for the result, which could only stop the application again <td>0 immediately </table>
+ * <p>{@code drain --wait} fails if a node still has the service in rotation. In a unit, this and all other errors, such as a full disk, are only warnings: see {@link UnitCommand}.
  */
 public final class DrainCommands {
   private static final Setting<Boolean> WAIT =
@@ -147,7 +122,7 @@ public final class DrainCommands {
       }
       return ExitStatus.DONE;
     }
-    // Others need no undrain, and may fail their checks.
+    // Wait only for the undrained services, because the others may be failing their checks.
     List<String> awaited = inUse && isAll ? outcome.changed() : List.of(outcome.service());
     if (inUse) {
       return wait.awaitUse(name, awaited, hasAgent);
@@ -156,7 +131,9 @@ public final class DrainCommands {
     return ExitStatus.DONE;
   }
 
-  /** An agent that does not answer reads the files soon. Without one, this sets the tags, too. */
+  /**
+   * Applies the request directly to the state files, which an unresponsive daemon reads soon. If no daemon is running, this also sets the Serf tags.
+   */
   private Outcome applyToFiles(DrainRequest order, boolean hasSerf, boolean hasAgent)
       throws IOException, InterruptedException {
     ServiceTags present = new ServiceTags(hasSerf ? client.stats().tags() : Map.of());
@@ -169,7 +146,8 @@ public final class DrainCommands {
               present,
               hasSerf && !hasAgent ? client : null);
       if (!outcome.unsaved().isEmpty()) {
-        throw new FailedException(outcome.unsaved()); // It would end with this process.
+        // Fail, because an unsaved change would be lost when this process exits.
+        throw new FailedException(outcome.unsaved());
       }
       return outcome;
     } catch (IllegalArgumentException e) {
@@ -189,7 +167,9 @@ public final class DrainCommands {
     return ExitStatus.DONE;
   }
 
-  /** Returns who takes the service out of use, for those who ask why. */
+  /**
+   * Returns who is draining the service, for the recorded reason.
+   */
   private static String user() {
     return UnitCommand.isInUnit(System.getenv())
         ? "the systemd unit of the service"
@@ -197,8 +177,7 @@ public final class DrainCommands {
   }
 
   /**
-   * Returns why the Serf agent does not answer; empty if it does. Only {@code undrain} goes on
-   * without: what it writes counts as soon as Serf is back.
+   * Connects to the Serf agent, and returns the error or an empty string. Only {@code undrain} continues without the Serf agent, because its change takes effect as soon as that is back.
    */
   private String connect() throws InterruptedException {
     while (true) {
@@ -217,8 +196,7 @@ public final class DrainCommands {
   }
 
   /**
-   * Fails if {@code agent} has used the configuration directory for another node.
-   *
+   * Fails if the daemon has used the configuration directory for another node.
    * @param node the name of the node at the RPC address
    */
   private void requireNode(String node) {

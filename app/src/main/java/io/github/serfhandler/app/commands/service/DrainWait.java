@@ -48,23 +48,25 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * The option {@code --wait} of {@link DrainCommands}, which has the table of the exit status: asks
- * the nodes until all have followed. Its time begins when it is created. Confined to one thread.
+ * Implements {@code --wait} for {@link DrainCommands}, which documents the exit statuses. It polls the nodes until all have applied the change. The timeout starts on construction. Confined to one thread.
  */
 public final class DrainWait {
   private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
   private static final Duration MAX_PAUSE = Duration.ofSeconds(1);
 
-  /** How long {@code undrain --wait} waits for Serf or {@code agent}: they may be starting. */
+  /**
+   * How long {@code undrain --wait} waits for the Serf agent or the daemon, which may be starting.
+   */
   private static final Duration START = Duration.ofSeconds(5);
 
   /**
-   * All instances of a service may be out of service only for a moment, while the tag of another
-   * one is on its way.
+   * How long to wait while nodes fail open. All instances may appear to be down only briefly, while another instance's tag is still propagating.
    */
   private static final Duration KEPT_LIMIT = Duration.ofSeconds(10);
 
-  /** What a query has space for. The other services of a node change with the same message. */
+  /**
+   * Maximum total length of the service names in a query. Omitting the rest is safe, because all services of a node change in the same message.
+   */
   private static final int MAX_NAMES_LENGTH = 600;
 
   private static final Pattern EVERY_PRODUCT = Pattern.compile("\\*");
@@ -80,18 +82,23 @@ public final class DrainWait {
   private final Backoff pauses = new Backoff(FIRST_PAUSE, MAX_PAUSE);
 
   /**
-   * The last answer of each node that was asked, as {@link DrainAckQuery} writes it. Silence takes
-   * nothing back. Empty for one that has never answered: it may run no serf-handler.
+   * The last {@link DrainAckQuery} response of each queried node. Later silence does not clear it. The value is empty for a node that has never responded, which may not run serf-handler.
    */
   private final Map<String, String> answers = new HashMap<>();
 
-  /** The name of this node; empty before the first question. */
+  /**
+   * The name of this node; empty before the first query.
+   */
   private String self = "";
 
-  /** The instances that the last question was about. */
+  /**
+   * The instances that the last query covered.
+   */
   private List<Instance> instances = List.of();
 
-  /** The products of the services that it waits for. */
+  /**
+   * The products of the awaited services.
+   */
   private final Set<String> products = new HashSet<>();
 
   /** The services that the last query left out because they are standbys. */
@@ -114,7 +121,9 @@ public final class DrainWait {
     return hasPassed(timeout);
   }
 
-  /** Returns whether Serf or {@code agent} would be there by now if they were starting. */
+  /**
+   * Returns whether the Serf agent or the daemon has had enough time to start.
+   */
   boolean isStartOverdue() {
     return hasPassed(START);
   }
@@ -123,16 +132,17 @@ public final class DrainWait {
     return System.nanoTime() - begin >= time.toNanos();
   }
 
-  /** Waits until the next try, longer each time. */
+  /**
+   * Sleeps until the next attempt, with backoff.
+   */
   void pause() throws InterruptedException {
     TimeUnit.NANOSECONDS.sleep(pauses.next().toNanos());
   }
 
   /**
-   * Waits until no node uses the services.
-   *
-   * @param name what the message calls the services
-   * @param hasAgent whether {@code agent} runs on this node, so that it has to answer too
+   * Waits until the services are out of rotation on all nodes.
+   * @param name how messages refer to the services
+   * @param hasAgent whether the daemon runs on this node and must therefore respond too
    * @throws FailedException at the timeout; the message names the nodes
    */
   void awaitEndOfUse(String name, List<String> awaited, boolean hasAgent)
@@ -150,7 +160,9 @@ public final class DrainWait {
     warnOfFailedNodes(name);
   }
 
-  /** A node that Serf does not reach may go on, and then it does not hear of the drain. */
+  /**
+   * Warns about failed nodes, which may still be running and do not learn of the drain.
+   */
   private void warnOfFailedNodes(String name) {
     SortedSet<String> failed =
         products.isEmpty()
@@ -163,7 +175,9 @@ public final class DrainWait {
     }
   }
 
-  /** Waits until all nodes use the services, and returns the exit status. */
+  /**
+   * Waits until the services are in rotation on all nodes, and returns the exit status.
+   */
   int awaitUse(String name, List<String> awaited, boolean hasAgent) throws InterruptedException {
     while (true) {
       SortedMap<String, Reason> open = new TreeMap<>();
@@ -181,10 +195,10 @@ public final class DrainWait {
       }
       if (UnitCommand.hasEnded(System.getenv())) {
         warnNotUsed(name, "the main process of its unit has ended");
-        return ExitStatus.DONE; // systemd says so, and why.
+        return ExitStatus.DONE; // systemd reports the exit and its cause.
       }
       hasAgent = hasAgent || agent.isRunning();
-      // Only the agent announces services. With wrong settings, it does not even start.
+      // Only the daemon announces services, and it does not start with invalid settings.
       boolean isStuck = !fault.isEmpty() || (!hasAgent && open.containsKey(self));
       String failure = failure(awaited);
       if (isOverdue() && !failure.isEmpty()) {
@@ -204,8 +218,7 @@ public final class DrainWait {
   }
 
   /**
-   * Returns the first service whose check fails, and why; empty if none does. Older results do not
-   * count, since the service may have been restarted.
+   * Describes the first service whose check fails; empty if there is none. Results from before this command are ignored, since the service may have been restarted.
    */
   private String failure(List<String> awaited) {
     for (LocalInstance service : LocalInstance.all(agent)) {
@@ -248,7 +261,9 @@ public final class DrainWait {
     }
   }
 
-  /** Returns why an instance serves none of its users; empty if each may serve one. */
+  /**
+   * Describes an instance that none of its consumers can reach; empty if there is no such instance.
+   */
   private String unserved(Map<String, Reason> open) {
     if (open.values().stream().noneMatch(ConsumerVerdict::isUnreached)) {
       return "";
@@ -265,7 +280,7 @@ public final class DrainWait {
               answering,
               Queries.DEPENDENCIES.request(DependencyQuery.about(names)));
     } catch (SerfException e) {
-      return ""; // Nothing is known.
+      return ""; // Reachability is unknown.
     }
     boolean wouldBeStopped = UnitCommand.isInUnit(System.getenv());
     for (Instance instance : instances) {
@@ -277,7 +292,9 @@ public final class DrainWait {
     return "";
   }
 
-  /** Returns whether this node itself sees why no other can reach one of its instances. */
+  /**
+   * Returns whether a local instance accepts connections on the loopback address but not on its announced address.
+   */
   public static boolean listensOnLoopbackAlone(Instance instance) {
     Map<InetAddress, InetSocketAddress> places = new HashMap<>();
     for (InetAddress address : List.of(instance.addr(), InetAddress.getLoopbackAddress())) {
@@ -291,7 +308,9 @@ public final class DrainWait {
     invocation.warn("not all nodes use %s yet: %s".formatted(name, reason));
   }
 
-  /** Returns the services of this node that only its record has. */
+  /**
+   * Returns the services of this node that are in its service record but not in its tags.
+   */
   private static List<ServiceRegistration> untagged(Optional<Node> own, ServiceTags tags) {
     Set<String> named = new HashSet<>();
     tags.node().services().forEach(one -> named.add(one.toString()));
@@ -300,7 +319,9 @@ public final class DrainWait {
         .toList();
   }
 
-  /** Returns the nodes that have not followed yet, each with the reason. */
+  /**
+   * Returns the nodes that have not yet applied the change, each with the reason.
+   */
   private SortedMap<String, Reason> ask(List<String> awaited, boolean hasAgent) {
     SortedMap<String, Reason> open = new TreeMap<>(NaturalOrder.INSTANCE);
     ServiceTags tags = new ServiceTags(client.stats().tags());
@@ -332,7 +353,7 @@ public final class DrainWait {
       }
       found.removeIf(one -> standbys.contains(one.toString()));
       if (inUse && found.stream().anyMatch(ServiceRegistration::down)) {
-        // Others use it nevertheless if all instances are out of service.
+        // Check locally, because other nodes fail open if all instances are down.
         open.put(self, Reason.other(entry + " is still out of service"));
         return open;
       }
@@ -356,9 +377,10 @@ public final class DrainWait {
     DrainAckQuery query = new DrainAckQuery(self, names, inUse);
     SortedSet<String> expected = fleet.alive();
     expected.removeIf(node -> answers.containsKey(node) && reasonOf(node).isEmpty());
-    fleet.expect(expected.stream().filter(answers::containsKey).toList()); // They have answered.
+    // These nodes have responded before, so wait for them.
+    fleet.expect(expected.stream().filter(answers::containsKey).toList());
     ask(fleet, query, expected);
-    // Nodes of other products may run no serf-handler, or another program that answers.
+    // Nodes of other products may not run serf-handler, or another program may respond there.
     SortedSet<String> users = fleet.matching(ServiceTags.PRODUCTS, EVERY_PRODUCT);
     services.forEach(one -> users.addAll(fleet.of(one.product())));
     if (!hasAgent) {
@@ -370,7 +392,8 @@ public final class DrainWait {
     SortedMap<String, String> silence = fleet.explainMissingAnswers(silent);
     silent.removeIf(node -> !ProductNodes.OLDER.equals(silence.get(node)));
     silent.removeAll(fleet.withFirstVersion(silent, services.get(0).product()));
-    if (!silent.isEmpty()) { // They have answered another question, so they may have been busy.
+    // Retry: these nodes responded to the status query, so they may just have been busy.
+    if (!silent.isEmpty()) {
       ask(fleet, query, silent);
     }
     silence.keySet().removeAll(answers.keySet());
@@ -405,7 +428,9 @@ public final class DrainWait {
             });
   }
 
-  /** Returns why a node has not followed yet; empty if nobody waits for it. */
+  /**
+   * Returns why a node has not yet applied the change; empty if there is no need to wait for it.
+   */
   private Optional<Reason> reasonOf(String node) {
     return DrainAckQuery.reason(answers.getOrDefault(node, "")).map(LegacyReasons::readDrainAck);
   }

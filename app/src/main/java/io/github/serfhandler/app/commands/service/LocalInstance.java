@@ -19,13 +19,14 @@ import java.util.Map;
  */
 record LocalInstance(String place, String source, String state, List<Failure> failures) {
   /**
-   * A check that fails. Immutable.
-   *
-   * @param since in whole seconds
+   * A failing check. Immutable.
+   * @param since when it started to fail, in whole seconds
    */
   record Failure(Instant since, String output) {}
 
-  /** Returns the services that the agent has now; none if it does not run, or nobody knows. */
+  /**
+   * Returns the daemon's current services; none if the daemon is not running or its status is unavailable.
+   */
   static List<LocalInstance> all(AgentClient agent) {
     return !agent.isRunning()
         ? List.of()
@@ -38,15 +39,16 @@ record LocalInstance(String place, String source, String state, List<Failure> fa
                     .toList());
   }
 
-  /** Returns the services that the agent itself puts into the tags. */
+  /**
+   * Returns the services that the daemon itself adds to the tags.
+   */
   static List<LocalInstance> announced(AgentClient agent) {
     return all(agent).stream().filter(one -> !one.source.equals("tags")).toList();
   }
 
   /**
-   * Returns why the agent does not announce a service; empty if it does not know the service.
-   *
-   * @param service as in the tag {@code svc}; without a port, any of its ports
+   * Returns why the daemon does not announce a service; empty if it does not know the service.
+   * @param service the service in the notation of the {@code svc} tag; without a port, it matches any port
    */
   static String reason(AgentClient agent, String service) {
     return all(agent).stream()
@@ -73,7 +75,9 @@ record LocalInstance(String place, String source, String state, List<Failure> fa
         failures);
   }
 
-  /** Returns whether it is a service as in the tag {@code svc}; without a port, at any port. */
+  /**
+   * Returns whether this instance matches a name in the notation of the {@code svc} tag. A name without a port matches any port.
+   */
   boolean is(String named) {
     return !new ServiceTags(Map.of(ServiceTags.SVC, place)).services(named).isEmpty();
   }

@@ -26,7 +26,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BiFunction;
 
-/** The commands that show and change the services in the tags of the local agent. Stateless. */
+/**
+ * The commands that show and change the services in the local Serf agent's tags. Stateless.
+ */
 public final class TagsCommands {
   private TagsCommands() {}
 
@@ -93,7 +95,9 @@ public final class TagsCommands {
         });
   }
 
-  /** Fails if {@code agent} would announce a removed service again. */
+  /**
+   * Fails if the daemon would announce the service again after its removal.
+   */
   private static void requireRemovable(String entry, AgentClient agent) {
     for (LocalInstance own : LocalInstance.announced(agent)) {
       if (own.is(entry)) {
@@ -155,7 +159,9 @@ public final class TagsCommands {
     return tags;
   }
 
-  /** Prints what the user may not expect. */
+  /**
+   * Prints notes about side effects of the change, and about how to make it persistent.
+   */
   private static void explain(
       Invocation invocation, AgentClient agent, ServiceTags before, ServiceTags after) {
     for (String added : after.entriesWithout(before)) {

@@ -20,9 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A command that the systemd unit of an application runs beside it, as in {@code ExecStartPost} and
- * {@code ExecStop}. What goes wrong in discovery is only a warning there: systemd would stop the
- * application, or count its end as a failure and start it again. Stateless.
+ * Support for commands that run in an application's systemd unit, for example in {@code ExecStartPost} and {@code ExecStop}. Discovery errors are only warnings there, because systemd would otherwise stop the application, or treat its exit as a failure and restart it. Stateless.
  */
 public final class UnitCommand {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -31,12 +29,16 @@ public final class UnitCommand {
 
   private UnitCommand() {}
 
-  /** What the command does. */
+  /**
+   * The action of a command, which returns its exit status.
+   */
   interface Work {
     int run() throws IOException, InterruptedException;
   }
 
-  /** Does the work, and returns its exit status; 0 if it throws something in a unit. */
+  /**
+   * Runs the action and returns its exit status. In a unit, an error becomes a warning and status 0.
+   */
   static int run(Invocation invocation, Work work) throws IOException, InterruptedException {
     if (!isInUnit(System.getenv())) {
       return work.run();
@@ -51,15 +53,16 @@ public final class UnitCommand {
     return ExitStatus.DONE;
   }
 
-  /** Returns whether systemd runs this process beside the main process of a service. */
+  /**
+   * Returns whether systemd runs this process as a control command of a service, such as {@code ExecStartPost}.
+   */
   public static boolean isInUnit(Map<String, String> environment) {
     return environment.containsKey("INVOCATION_ID")
         && (environment.containsKey("MAINPID") || environment.containsKey("SERVICE_RESULT"));
   }
 
   /**
-   * Returns whether systemd has started the service by itself, at boot or after a crash, so that
-   * nobody waits for the result.
+   * Returns whether systemd started the service automatically, at boot or after a crash, so that nobody is waiting for the result.
    */
   static boolean isStartedBySystemd() throws InterruptedException {
     if (!isInUnit(System.getenv())) {
@@ -72,8 +75,7 @@ public final class UnitCommand {
   }
 
   /**
-   * Returns whether the application has ended meanwhile. Its main process can be another one by
-   * now, which systemd knows.
+   * Returns whether the application has exited. Its main process may have been replaced, so this also asks systemd.
    */
   static boolean hasEnded(Map<String, String> environment) throws InterruptedException {
     String pid = environment.getOrDefault("MAINPID", "");

@@ -55,8 +55,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * {@code why}: explains whether this node uses the instances of a service, and why not. Changes
- * nothing. Confined to one thread.
+ * {@code why}: explains whether the instances of a service are in rotation on this node, and if not, why. Read-only. Confined to one thread.
  */
 public final class WhyCommand {
   private static final int MAX_CONNECTIONS = 20;
@@ -106,7 +105,9 @@ public final class WhyCommand {
     }
   }
 
-  /** Returns the service with its product: that of the only one with this name, or the default. */
+  /**
+   * Qualifies a service name with a product: the only product that has such a service, or else the default product.
+   */
   private String service(String typed) {
     if (typed.indexOf('/') >= 0) {
       String[] legal = NameRules.withLegalService(typed).split("/", 2);
@@ -205,7 +206,8 @@ public final class WhyCommand {
         try {
           shown.add(WhyFile.of(file, snapshot, service, instances, store, problem));
         } catch (StoreException e) {
-          throw new FailedException(String.valueOf(e.getMessage()), e); // Only if it is denied.
+          // This is thrown only if access is denied.
+          throw new FailedException(String.valueOf(e.getMessage()), e);
         }
       }
     }
@@ -233,7 +235,9 @@ public final class WhyCommand {
         agentFault);
   }
 
-  /** Connects to the first instances, as their clients do, and returns why that fails. */
+  /**
+   * Connects to the first few instances, as their clients would, and returns the connection errors.
+   */
   private Map<Instance, String> refusals(List<Instance> instances) {
     Map<Instance, InetSocketAddress> places = new HashMap<>();
     instances.stream()
@@ -248,7 +252,9 @@ public final class WhyCommand {
     return Connections.failures(places, CONNECTING);
   }
 
-  /** Prints which other users of a service do not reach it, or its instances on one node. */
+  /**
+   * Prints the other consumers that cannot reach a service, or its instances on one node.
+   */
   private void printOtherUsers(String service, Optional<String> node) {
     String name = ServiceTags.withoutPort(service);
     List<ConsumerReport> users =
@@ -305,7 +311,9 @@ public final class WhyCommand {
     return isUsed ? ExitStatus.DONE : ExitStatus.FAILED;
   }
 
-  /** Prints the answer for instances with the same faults, the steps, and what mends it. */
+  /**
+   * Prints the verdict, the steps and the remedy for instances that have the same faults.
+   */
   private void explain(String names, List<WhyInstance> same) {
     WhyInstance one = same.get(0);
     print(one.answer(names + (same.size() == 1 ? " is" : " are")));

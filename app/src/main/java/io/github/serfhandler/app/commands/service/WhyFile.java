@@ -28,19 +28,15 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * What a file of this node, and the running program that reads it, do with the instances of a
- * service. Immutable.
- *
- * @param name its path; only the name for those that every node has
- * @param isNamed whether a setting names it; the others are those that every node has
- * @param hasService whether it shows the service at all
- * @param isCurrent whether it shows the present state of the cluster
- * @param shown the instances that the present file has in use
- * @param isCertain whether {@code shown} is: a file that is out of date is searched for addresses
- * @param problem why the file is out of date, or its program has not read it; empty if neither is
- *     the case
- * @param unused what the running program says about the instances that it does not use; empty if it
- *     cannot be asked
+ * How a generated file on this node, and the running program that reads it, treat the instances of a service. Immutable.
+ * @param name the path of the file, or only its name for a default file
+ * @param isNamed whether the file is configured in the settings rather than a default file
+ * @param hasService whether the file includes the service at all
+ * @param isCurrent whether the file reflects the current state of the cluster
+ * @param shown the instances that are in rotation in the file on disk
+ * @param isCertain whether {@code shown} is reliable, since an outdated file is only searched for addresses
+ * @param problem why the file is outdated or its program has not loaded it; empty if neither is the case
+ * @param unused what the running program reports about the instances that it has out of rotation; empty if it cannot be queried
  */
 record WhyFile(
     String name,
@@ -55,10 +51,9 @@ record WhyFile(
       Pattern.compile("(?:[0-9]+(?:\\.[0-9]+){3}|\\[[0-9a-f:.]+]):[0-9]+");
 
   /**
-   * Compares a file with what it should show. Writes nothing.
-   *
+   * Compares a file with what it should contain. Writes nothing.
    * @param instances all instances of the service, in any state
-   * @param problem what the resident agent says about the file; may be empty
+   * @param problem the problem that the daemon reports for the file; may be empty
    * @throws StoreException if this user may not read the file
    */
   static WhyFile of(
@@ -123,8 +118,7 @@ record WhyFile(
   }
 
   /**
-   * Returns what the resident agent says about files that it cannot update, or whose programs do
-   * not reload, by their absolute paths.
+   * Returns the daemon's problems with updating files or reloading their programs, by absolute file path.
    */
   static Map<String, String> problems(AgentClient agent) {
     return agent.status(ManagedFiles.STATUS_FILE, Map.of(), WhyFile::problemsIn);
@@ -145,7 +139,9 @@ record WhyFile(
     return problems;
   }
 
-  /** Returns the cause in one line; an earlier version has only written the whole text. */
+  /**
+   * Returns the one-line cause, falling back to the full text, which is all that an older release writes.
+   */
   private static String cause(JsonValue state, String whole) {
     return state.member("cause").orElseGet(() -> state.required(whole)).asText();
   }
@@ -154,7 +150,9 @@ record WhyFile(
     return FilePreview.of(spec, snapshot, store).after();
   }
 
-  /** Returns a snapshot where exactly these instances of a service are in use. */
+  /**
+   * Returns a snapshot in which exactly these instances of a service are in rotation.
+   */
   private static Snapshot with(
       Snapshot snapshot, ServiceRegistration service, List<Instance> instances) {
     SortedMap<String, SortedMap<String, List<Instance>>> products =
@@ -172,7 +170,9 @@ record WhyFile(
         snapshot.subscription());
   }
 
-  /** Returns the addresses in a file, without those of servers that it disables. */
+  /**
+   * Returns the addresses in a file, except those of disabled servers.
+   */
   private static Set<String> places(byte[] file) {
     Set<String> places = new HashSet<>();
     for (String line : new String(file, StandardCharsets.ISO_8859_1).split("\n", -1)) {

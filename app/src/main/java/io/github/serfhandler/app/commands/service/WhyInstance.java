@@ -25,30 +25,32 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of an instance from the tags of its node to the files, servers and load balancers of this
- * node, and where it ends. Immutable.
- *
- * <p>The first steps decide whether this node wants to use the instance: it is announced, Serf
- * reaches its node, it is in service, and this node sees its product. The others tell whether each
- * place follows: a file that its check rejects may not have a new instance yet, or still have one
- * that was drained.
- *
+ * Traces an instance from its node's tags to this node's files, servers and load balancers, and shows where it drops out. Immutable.
+ * <p>The first steps are the conditions for putting the instance in rotation: it is announced, Serf can reach its node, it is not down, and this node subscribes to its product. The remaining steps show whether each output reflects that decision. For example, a file whose check command rejects it may lack a new instance, or still contain a drained one.
  * @param name the service and its node: {@code shop/web:8080 on web3}
  */
 public record WhyInstance(String name, List<Step> steps) {
-  /** What follows the reason of an instance that {@link RotationCount#staysInUse}. */
+  /**
+   * Suffix for the reason of an instance that is in rotation only because the service fails open, see {@link RotationCount#staysInUse}.
+   */
   public static final String STAYS = "; it stays in use, as all others are out of service, too";
 
   private static final String HAPROXY = "HAProxy";
   private static final String START = "start it: systemctl start serf-handler";
   private static final Set<Result> USED = Set.of(Result.OK, Result.WARN);
 
-  /** How far the instance came; the worst last. */
+  /**
+   * The result of a step, ordered from best to worst.
+   */
   enum Result {
     OK,
-    /** It has nothing to do with the instance. */
+    /**
+     * The step does not apply to the instance.
+     */
     SKIP,
-    /** The instance is used, but something is wrong. */
+    /**
+     * The instance is in rotation, but something is wrong.
+     */
     WARN,
     FAIL;
 
@@ -72,21 +74,22 @@ public record WhyInstance(String name, List<Step> steps) {
       String finding,
       String remedy,
       boolean namesSubject) {
-    /** Returns the whole sentence. */
+    /**
+     * Returns the finding as a complete sentence.
+     */
     String text() {
       return isPlace && !namesSubject ? subject + " " + finding : finding;
     }
   }
 
   /**
-   * What this node knows.
-   *
-   * @param reasons of the instances that are out of service
-   * @param silent the nodes where serf-handler has run, and does not answer
-   * @param files those that show services
-   * @param servers what answers questions about services, {@code DNS} and {@code HTTP API}
-   * @param refusals why this node cannot connect to instances, where it has tried
-   * @param agentFault why no resident agent keeps all this up to date; empty if one does
+   * The facts that this node has gathered for a trace.
+   * @param reasons why instances are down
+   * @param silent the nodes on which serf-handler has run before but does not respond
+   * @param files the generated files that list services
+   * @param servers the enabled discovery interfaces, {@code DNS} and {@code HTTP API}
+   * @param refusals the connection errors of the instances that this node probed
+   * @param agentFault why no daemon keeps these outputs up to date; empty if one does
    */
   record Knowledge(
       Snapshot snapshot,
@@ -101,12 +104,16 @@ public record WhyInstance(String name, List<Step> steps) {
     steps = List.copyOf(steps);
   }
 
-  /** One that its node does not announce. */
+  /**
+   * Returns the trace of an instance that its node does not announce.
+   */
   static WhyInstance unannounced(String name, String finding, String remedy) {
     return new WhyInstance(name, List.of(condition(Result.FAIL, "tag", finding, remedy)));
   }
 
-  /** Follows an instance that a node announces. */
+  /**
+   * Traces an instance that a node announces.
+   */
   static WhyInstance of(Node node, ServiceRegistration service, Knowledge known) {
     Instance instance = node.instance(service);
     List<Step> steps = new ArrayList<>();
@@ -299,7 +306,9 @@ public record WhyInstance(String name, List<Step> steps) {
     return instance.node() + ": ss -ltn 'sport = :%d'".formatted(instance.port());
   }
 
-  /** Returns what a file does with an instance; null if it is right that it does not use it. */
+  /**
+   * Returns the step for one file; null if the file correctly omits the instance.
+   */
   private static @Nullable Step ofFile(
       WhyFile file, Instance instance, boolean isWanted, String agentFault) {
     if (!file.hasService()) {
@@ -348,12 +357,13 @@ public record WhyInstance(String name, List<Step> steps) {
     return place(Result.FAIL, file.name(), verb + because, remedy);
   }
 
-  /** Returns whether the instance is used everywhere on this node. */
+  /**
+   * Returns whether the instance is in rotation in every output of this node.
+   */
   boolean isUsed() {
     return worst() != Result.FAIL;
   }
 
-  /** Returns the worst result. */
   Result worst() {
     return steps.stream().map(Step::result).max(Result::compareTo).orElse(Result.OK);
   }
@@ -364,7 +374,9 @@ public record WhyInstance(String name, List<Step> steps) {
         .findFirst();
   }
 
-  /** Returns the step that the answer is about; empty if all is well. */
+  /**
+   * Returns the step that determines the verdict; empty if there is no problem.
+   */
   private Optional<Step> decisive() {
     return first(Result.FAIL, true)
         .or(() -> first(Result.FAIL, false))
@@ -372,17 +384,23 @@ public record WhyInstance(String name, List<Step> steps) {
         .or(() -> first(Result.WARN, true));
   }
 
-  /** Returns the steps that went wrong, which several instances may have in common. */
+  /**
+   * Returns the steps with a warning or failure. Several instances may share them.
+   */
   List<Step> faults() {
     return steps.stream().filter(step -> step.result.compareTo(Result.WARN) >= 0).toList();
   }
 
-  /** Returns the answer in one sentence without a full stop. */
+  /**
+   * Returns the verdict as one sentence without a full stop.
+   */
   String answer() {
     return answer(name + " is");
   }
 
-  /** Returns the same about several instances with the same faults: {@code A, B are}. */
+  /**
+   * Returns the verdict for several instances with the same faults, starting with a subject and verb such as {@code A, B are}.
+   */
   String answer(String they) {
     Optional<Step> end = first(Result.FAIL, false);
     Optional<Step> place = first(Result.FAIL, true);
@@ -399,7 +417,9 @@ public record WhyInstance(String name, List<Step> steps) {
     return they + " used" + decisive().map(step -> ", but " + step.text()).orElse("");
   }
 
-  /** Returns what mends it; may be empty. */
+  /**
+   * Returns the remedy for the deciding step; may be empty.
+   */
   String remedy() {
     return decisive().map(Step::remedy).orElse("");
   }

@@ -20,12 +20,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Why no node, or not this one, announces a service: its node cannot announce it yet, a tag is
- * invalid, or a name is misspelt. A node that does not answer may have the service. Immutable.
- *
- * @param known tells where serf-handler runs, so that an answer is missing
- * @param ask asks other nodes
- * @param ownReason returns why this node does not announce a service; empty if it does not have it
+ * Explains why no node, or a particular node, announces a service: the node cannot announce it yet, a tag is invalid, or a name is misspelt. A node that does not respond may still have the service. Immutable.
+ * @param known the nodes known to run serf-handler, from which a response is expected
+ * @param ask queries other nodes for their reasons
+ * @param ownReason returns why this node does not announce a service; empty if it does not have the service
  */
 record WhyMissing(
     Snapshot snapshot,
@@ -34,9 +32,8 @@ record WhyMissing(
     UnaryOperator<String> ownReason) {
 
   /**
-   * Explains it.
-   *
-   * @param typed the name of the node; empty for any
+   * Explains why the wanted service is missing.
+   * @param typed the node name that the user typed; empty for any node
    */
   WhyInstance explain(ServiceRegistration wanted, Optional<String> typed) {
     String service = wanted.toString();
@@ -89,7 +86,9 @@ record WhyMissing(
     return on(name, service, reason.isEmpty() ? finding : reason);
   }
 
-  /** Returns whether serf-handler has not answered on a node where it may run. */
+  /**
+   * Returns whether a node that may run serf-handler has not responded.
+   */
   private boolean isSilent(DownReasons answers, String node) {
     return !node.equals(snapshot.self())
         && !answers.byNode().containsKey(node)
@@ -101,7 +100,9 @@ record WhyMissing(
         service + " on " + node, finding, "see its services, on " + node + ": serf-handler checks");
   }
 
-  /** Returns why a node does not announce a service that it has; empty if it has not said so. */
+  /**
+   * Returns the reason that a node reported for not announcing a service; empty if it reported none.
+   */
   private static String reason(DownReasons answers, String node, String service) {
     return answers.byNode().getOrDefault(node, Map.of()).entrySet().stream()
         .filter(
@@ -117,7 +118,9 @@ record WhyMissing(
     return node.services().stream().map(Object::toString).collect(Collectors.toSet());
   }
 
-  /** Returns the nearest name, or an invalid tag. */
+  /**
+   * Returns a hint: the same service on another port, an invalid tag, or a similar name.
+   */
   private static String hint(String service, Set<String> names, List<TagProblem> problems) {
     String name = ServiceTags.withoutPort(service);
     List<String> others =

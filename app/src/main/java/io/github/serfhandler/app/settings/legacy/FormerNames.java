@@ -15,17 +15,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names that settings had in earlier builds. They keep working; no other class knows them.
- * Stateless.
- *
- * <p>Some variables have another name today. If both are set, the present one counts. And there
- * were two more settings: {@code etcd.prefixes}, which is now the begin of {@code watch.keys}, and
- * {@code etcd.lock}, which kept several watchers from publishing the same. Now that does no harm.
+ * The deprecated names that settings had in older releases. They are still accepted, and only this class knows them. Stateless.
+ * <p>Some environment variables were renamed; if both names are set, the current one takes precedence. Two settings were removed: {@code etcd.prefixes}, which became the prefix of {@code watch.keys}, and {@code etcd.lock}, which kept several watchers from publishing the same change and is unnecessary because duplicates are harmless.
  */
 public final class FormerNames {
   private static final String PREFIX = "SERF_HANDLER_";
 
-  /** Variables, without their prefix, by the keys of their settings. */
+  /**
+   * The deprecated variable names, without their prefix, by setting key.
+   */
   private static final Map<String, String> VARIABLES =
       Map.ofEntries(
           Map.entry("config.trusted", "TRUSTED"),
@@ -59,17 +57,20 @@ public final class FormerNames {
           null,
           "no longer needed");
 
-  /** Settings that are no more; the summary says what replaces them. */
+  /**
+   * The removed settings. Each summary says what replaces it.
+   */
   public static final List<Setting<?>> SETTINGS = List.of(ETCD_PREFIXES, ETCD_LOCK);
 
-  /** The commands that take their flags. */
+  /**
+   * The commands that accept the flags of the removed settings.
+   */
   private static final Set<String> COMMANDS = Set.of("agent", "etcd", "watch etcd", "doctor");
 
   private FormerNames() {}
 
   /**
-   * A name that still works.
-   *
+   * A deprecated name that is still accepted.
    * @param name a variable, a flag with {@code --}, or a key of the settings file
    * @param today what replaces it
    */
@@ -98,21 +99,27 @@ public final class FormerNames {
         .map(name -> new FormerName(PREFIX + name, "now " + setting.variable()));
   }
 
-  /** Returns the former variable of a setting if it counts, because only that one is set. */
+  /**
+   * Returns the deprecated variable of a setting if it applies, that is, if it is set and the current variable is not.
+   */
   public static Optional<FormerName> variable(Setting<?> setting, Map<String, String> environment) {
     return variable(setting)
         .filter(former -> environment.getOrDefault(setting.variable(), "").isEmpty())
         .filter(former -> !environment.getOrDefault(former.name(), "").isEmpty());
   }
 
-  /** Returns the former flags of a command. */
+  /**
+   * Returns the deprecated flags that a command accepts.
+   */
   public static List<Setting<?>> flags(String command) {
     return COMMANDS.contains(command) ? SETTINGS : List.of();
   }
 
-  /** Returns the former setting with this key in the settings file. */
+  /**
+   * Returns the removed setting with this YAML key; null if there is none.
+   */
   public static @Nullable Setting<?> setting(String key) {
-    for (Setting<?> setting : SETTINGS) { // A stream would cost each start a millisecond.
+    for (Setting<?> setting : SETTINGS) { // A stream would add a millisecond to every startup.
       if (setting.key().equals(key)) {
         return setting;
       }
@@ -121,10 +128,9 @@ public final class FormerNames {
   }
 
   /**
-   * Replaces the values of former settings by those that do the same today.
-   *
-   * @param values the values of these settings
-   * @param used gets the names of the former settings that are in use
+   * Translates the values of removed settings into their current equivalents.
+   * @param values the values behind {@code settings}, which are updated in place
+   * @param used receives the deprecated names that are in use
    */
   public static void replace(
       Settings settings, Map<Setting<?>, Value> values, List<FormerName> used) {
@@ -150,10 +156,12 @@ public final class FormerNames {
     return origin.source() == Origin.Source.FILE ? setting.key() : origin.place();
   }
 
-  /** Returns the pattern below a prefix. Of two slashes between them, one counts. */
+  /**
+   * Prepends a prefix to a key pattern, collapsing a double slash between them.
+   */
   private static KeyLayout below(String prefix, KeyLayout layout) {
     if (layout.head().startsWith(prefix)) {
-      return layout; // It is a present one already.
+      return layout; // The pattern already includes the prefix.
     }
     boolean hasBoth = prefix.endsWith("/") && layout.head().startsWith("/");
     String head = (hasBoth ? prefix.substring(0, prefix.length() - 1) : prefix) + layout.head();

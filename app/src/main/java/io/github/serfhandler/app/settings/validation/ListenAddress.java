@@ -15,14 +15,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds out why nothing can listen at an address, whoever uses it now. Stateless. */
+/**
+ * Diagnoses listen addresses that cannot be bound for reasons other than being in use. Stateless.
+ */
 public final class ListenAddress {
-  /** The capability CAP_NET_BIND_SERVICE, as a bit of a line in {@code /proc/self/status}. */
+  /**
+   * The bit of CAP_NET_BIND_SERVICE in the capability mask in {@code /proc/self/status}.
+   */
   private static final long MAY_BIND = 1 << 10;
 
   private static final String CAPABILITIES = "CapEff:";
 
-  /** The settings with addresses, in the order in which {@code agent} opens them. */
+  /**
+   * The address settings, in the order in which the daemon opens them.
+   */
   private static final List<Setting<InetSocketAddress>> PLACES =
       List.of(
           SettingsTable.RPC_ADDR,
@@ -32,7 +38,9 @@ public final class ListenAddress {
 
   private ListenAddress() {}
 
-  /** Returns one line for each two settings with the same port: the second one never works. */
+  /**
+   * Returns one line for each pair of settings with the same port, of which the second could never be bound.
+   */
   static List<String> conflicts(Settings settings) {
     List<String> found = new ArrayList<>();
     for (int i = 1; i < PLACES.size(); i++) {
@@ -78,7 +86,9 @@ public final class ListenAddress {
             || (otherHost.isAnyLocalAddress() && isOwn(host)));
   }
 
-  /** Whether this machine has an address; the Serf agent may run on another one. */
+  /**
+   * Returns whether an address belongs to this machine. The Serf agent may run on another machine.
+   */
   private static boolean isOwn(InetAddress address) {
     try {
       return address.isAnyLocalAddress() || NetworkInterface.getByInetAddress(address) != null;
@@ -91,7 +101,9 @@ public final class ListenAddress {
     return new InetSocketAddress(address.getHostString(), 0).getAddress();
   }
 
-  /** Returns why an address cannot be opened, with the remedy; empty if it can, or is in use. */
+  /**
+   * Returns why an address cannot be bound, with the remedy; empty if it can be, or is merely in use.
+   */
   public static Optional<String> problem(InetSocketAddress listen) {
     InetAddress host = resolved(listen);
     if (host == null) {
@@ -110,7 +122,9 @@ public final class ListenAddress {
     }
   }
 
-  /** Returns whether this process may open a port; also if that is unknown. */
+  /**
+   * Returns whether this process may bind a port; true if that is unknown.
+   */
   private static boolean mayOpen(int port) {
     try {
       Path first = Path.of("/proc/sys/net/ipv4/ip_unprivileged_port_start");

@@ -19,50 +19,72 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Finds settings whose files and directories get in each other's way. The table {@link Harm} has
- * all pairs that do harm; any other is fine. Symbolic links and {@code ..} are followed.
- *
- * <p>For example, {@code watch.dir} is a git checkout and {@code conf_dir} a directory in it: then
- * the files that serf-handler writes are published as configuration.
- *
- * @param faults pairs with which a file would be lost; nothing may start with them
- * @param warnings pairs that do something else than their user expects
+ * Finds settings whose files and directories conflict. {@link Harm} lists all harmful combinations; any other is allowed. Symbolic links and {@code ..} are resolved.
+ * <p>For example, if {@code conf_dir} is inside a Git checkout that is used as {@code watch.dir}, the files that serf-handler writes are published as configuration.
+ * @param faults conflicts that would destroy a file; they prevent startup
+ * @param warnings conflicts that cause unexpected behaviour
  */
 public record PathOverlaps(List<String> faults, List<String> warnings) {
-  /** What serf-handler does at a path. */
+  /**
+   * How serf-handler uses a path.
+   */
   private enum Use {
     /** A file of {@code files.render}. */
     RENDERED,
-    /** Another file or socket that a setting names and serf-handler writes. */
+    /**
+     * Any other configured file or socket that serf-handler writes.
+     */
     WRITTEN,
-    /** A file that it always writes, as {@code services.json}. */
+    /**
+     * A default file, such as {@code services.json}.
+     */
     USUAL,
-    /** A file that it reads. One of {@code files.render} may write it for another setting. */
+    /**
+     * A file that serf-handler reads. An entry of {@code files.render} may generate it for another setting.
+     */
     READ,
-    /** A template that would be replaced by its own result. */
+    /**
+     * A template that its own output would overwrite.
+     */
     REPLACED,
     /** {@code conf_dir}, with {@code PRODUCT/KEY.json} for each key. */
     KEPT,
-    /** The directory of its own state. */
+    /**
+     * serf-handler's state directory.
+     */
     STATE,
-    /** {@code watch.dir}, of which it publishes each {@code PRODUCT/KEY.json} or {@code .yml}. */
+    /**
+     * {@code watch.dir}, from which each {@code PRODUCT/KEY.json} or {@code .yml} is published.
+     */
     FOLLOWED,
-    /** {@code services_dir}, of which it reads each {@code .json}. */
+    /**
+     * {@code services_dir}, from which each {@code .json} file is read.
+     */
     DEFINITIONS
   }
 
-  /** How one path lies to another. */
+  /**
+   * How one path is positioned relative to another.
+   */
   private enum Place {
     SAME,
     WITHIN,
-    /** It has the place of the directory of a product. */
+    /**
+     * The path is where a product's directory would be in the other path.
+     */
     PRODUCT,
-    /** It has the place of the file of a key. */
+    /**
+     * The path is where a key's file would be in the other path.
+     */
     KEY,
-    /** It is a JSON file directly in the other one. */
+    /**
+     * The path is a JSON file directly in the other path.
+     */
     JSON;
 
-    /** Returns the name of the product or key, or any text; empty if it does not lie so. */
+    /**
+     * Tests this relation. Returns the product or key name, or an empty string for the other relations; an empty Optional if the relation does not hold.
+     */
     Optional<String> of(Path path, Path other) {
       Path parent = path.getParent();
       String name = String.valueOf(path.getFileName());
@@ -85,8 +107,11 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
     }
   }
 
-  /** The pairs that do harm. In a text, {@code %s} is the other setting, then the name of a key. */
-  @SuppressWarnings("ImmutableEnumChecker") // The sets are made by Set.of.
+  /**
+   * The harmful combinations. In a message, the first {@code %s} is the other setting and the second is the key or product name.
+   */
+  // The sets are created by Set.of, so they are immutable.
+  @SuppressWarnings("ImmutableEnumChecker")
   private enum Harm {
     TWO_WRITERS(
         Set.of(Use.RENDERED, Use.WRITTEN),
@@ -174,7 +199,9 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
     }
   }
 
-  /** A path of a setting, without links; {@code typed} is for messages. */
+  /**
+   * A setting's path with links resolved. {@code typed} is the original form, for messages.
+   */
   private record Used(Setting<?> setting, String typed, Path path, Use use) {}
 
   public PathOverlaps {
@@ -183,10 +210,9 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
   }
 
   /**
-   * Compares all paths of the settings.
-   *
+   * Compares all paths in the settings.
    * @param files the files to write
-   * @param followed the directory that is followed; empty for none
+   * @param followed the watched directory; empty for none
    */
   public static PathOverlaps of(Settings settings, List<FileSpec> files, Optional<Path> followed) {
     List<Used> all = new ArrayList<>();
@@ -233,7 +259,8 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
 
   private static void add(List<Used> all, Setting<?> setting, Path typed, Use use) {
     Path path = real(typed);
-    if (!path.startsWith("/dev") && !path.startsWith("/proc")) { // No file, or one of its own.
+    // Paths in /dev and /proc are not regular files, or are private to the process.
+    if (!path.startsWith("/dev") && !path.startsWith("/proc")) {
       all.add(new Used(setting, SafeText.escape(typed.toString()), path, use));
     }
   }
@@ -264,7 +291,9 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
     return "%s: %s: %s %s".formatted(settings.origin(one.setting), one.setting, one.typed, text);
   }
 
-  /** Returns a path without links, also if its last parts do not exist. */
+  /**
+   * Resolves the links in a path, even if its last components do not exist.
+   */
   static Path real(Path path) {
     Path absolute = path.toAbsolutePath();
     Path real = absolute.getRoot();
@@ -273,7 +302,7 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
       try {
         real = Files.exists(next) ? next.toRealPath() : next;
       } catch (IOException e) {
-        real = next; // It is being removed, or this user may not see it.
+        real = next; // The file is being removed, or this user may not access it.
       }
     }
     return real;

@@ -18,23 +18,15 @@ import java.util.Optional;
 import javax.net.ssl.SSLContext;
 
 /**
- * Checks settings of {@code agent} that are valid each by itself against each other and against
- * this machine. {@code agent --check}, a start, a reload and {@code doctor} say the same:
- *
- * <table>
- *   <caption>What follows</caption>
- *   <tr><th></th><th>{@code --check}, reload</th><th>start</th></tr>
- *   <tr><td>a file would be lost</td><td>refused</td><td>refused</td></tr>
- *   <tr><td>a part cannot work</td><td>refused</td><td>a warning: discovery must go on</td></tr>
- *   <tr><td>anything else</td><td>a warning</td><td>a warning</td></tr>
- * </table>
- *
- * @param faults with which a file would be lost
- * @param failures because of which a part of the program cannot work
- * @param warnings what may surprise somebody
+ * Checks individually valid settings of {@code agent} against each other and against this machine. {@code agent --check}, startup, a reload and {@code doctor} all report the same findings: <table> <caption>Consequences</caption> <tr><th></th><th>{@code --check}, reload</th><th>startup</th></tr> <tr><td>a file would be lost</td><td>rejected</td><td>rejected</td></tr> <tr><td>a component cannot run</td><td>rejected</td><td>a warning, because discovery must continue</td></tr> <tr><td>anything else</td><td>a warning</td><td>a warning</td></tr> </table>
+ * @param faults the findings that would destroy a file
+ * @param failures the findings that keep a component from running
+ * @param warnings the findings that may surprise the user
  */
 public record SettingsReview(List<String> faults, List<String> failures, List<String> warnings) {
-  /** Reviews the settings of {@code agent}, which writes these files. */
+  /**
+   * Reviews the settings of a daemon that writes the given files.
+   */
   public static SettingsReview of(Settings settings, List<FileSpec> files) {
     PathOverlaps paths = PathOverlaps.of(settings, files, settings.get(SettingsTable.WATCH_DIR));
     List<String> failures = new ArrayList<>(ListenAddress.conflicts(settings));
@@ -54,9 +46,8 @@ public record SettingsReview(List<String> faults, List<String> failures, List<St
 
   /**
    * Checks that no file would be lost.
-   *
-   * @param followed the directory that is followed; empty for none
-   * @throws SettingsException if one would
+   * @param followed the watched directory; empty for none
+   * @throws SettingsException if a file would be lost
    */
   public static void requireHarmless(
       Settings settings, List<FileSpec> files, Optional<Path> followed) {
@@ -67,9 +58,8 @@ public record SettingsReview(List<String> faults, List<String> failures, List<St
   }
 
   /**
-   * Checks that all parts can work.
-   *
-   * @throws SettingsException if one cannot
+   * Checks that there are no faults or failures.
+   * @throws SettingsException if there are any
    */
   public void requireWorking() {
     if (!faults.isEmpty() || !failures.isEmpty()) {
@@ -113,13 +103,16 @@ public record SettingsReview(List<String> faults, List<String> failures, List<St
     }
   }
 
-  /** Finds files that root can read, and the user of the service cannot. */
+  /**
+   * Finds configured files that root can read but the service's user cannot.
+   */
   private static void unreadable(Settings settings, List<String> warnings) {
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     for (Setting<?> setting : SettingsTable.ALL) {
       if (setting.type().placeholder().equals("FILE")
           && !setting.equals(SettingsTable.METRICS_FILE)
-          && !setting.equals(SettingsTable.SIGNING_KEY_FILE) // Also for people who publish.
+          // The signing key may be meant only for users who publish.
+          && !setting.equals(SettingsTable.SIGNING_KEY_FILE)
           && settings.get(setting).orElse(null) instanceof Path file
           && FileRights.isHiddenFromOwner(file, confDir)) {
         warnings.add(

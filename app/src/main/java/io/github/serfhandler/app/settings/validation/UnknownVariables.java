@@ -16,24 +16,29 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Finds environment variables that are named like settings, and are none. Stateless. */
+/**
+ * Finds environment variables that look like settings but match none. Stateless.
+ */
 public final class UnknownVariables {
   private static final String PREFIX = "SERF_HANDLER_";
 
-  /** The launcher reads the first two; scripts get the others. */
+  /**
+   * Valid variables that are not settings. The launcher reads the first two, and the others are passed to scripts.
+   */
   private static final List<String> OTHERS =
       List.of("JAVA_HOME", "HEAP", "PAYLOAD", "PAYLOAD_BASE64", "MEMBERS");
 
   private UnknownVariables() {}
 
-  /** Returns one line for each. */
+  /**
+   * Returns one line for each unknown variable.
+   */
   public static List<String> all(Map<String, String> environment) {
     return find(environment, false);
   }
 
   /**
-   * Returns one line for each that somebody has probably misspelt. Kubernetes sets others, such as
-   * {@code SERF_HANDLER_SERVICE_HOST}, if a service has the name {@code serf-handler}.
+   * Returns one line for each variable that is probably a misspelt setting. Other unknown variables are ignored, because Kubernetes sets some, such as {@code SERF_HANDLER_SERVICE_HOST}, for a service named {@code serf-handler}.
    */
   public static List<String> misspelt(Map<String, String> environment) {
     return find(environment, true);
@@ -47,9 +52,9 @@ public final class UnknownVariables {
       }
     }
     if (found.isEmpty()) {
-      return List.of(); // As at most starts.
+      return List.of(); // This is the common case.
     }
-    // By what people write after the prefix, also for SERF_RPC_ADDR.
+    // Index the variables by the part after the prefix, including those like SERF_RPC_ADDR that have a different prefix.
     Map<String, String> known = new HashMap<>();
     OTHERS.forEach(name -> known.put(name, PREFIX + name));
     for (Setting<?> setting : SettingsTable.ALL) {

@@ -8,18 +8,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Finds settings of {@code agent} that do nothing, because another one is missing. Stateless. */
+/**
+ * Finds settings of {@code agent} that have no effect because another setting is missing. Stateless.
+ */
 public final class UnusedSettings {
   /**
-   * Settings that need one of others.
-   *
-   * @param without what is missing then
+   * A group of settings that require at least one of {@code others}.
+   * @param without describes what is missing if none of those is set
    */
   private record Need(List<Setting<?>> settings, List<Setting<?>> others, String without) {}
 
   /**
-   * A switch that is off is left out: somebody may turn it on again. {@code peer.secret} also
-   * serves nodes that only fetch.
+   * The dependencies between settings. Switches that are off are not included, because the user may turn them on again. Nor is {@code peer.secret}, which nodes that only fetch need too.
    */
   private static final List<Need> NEEDS =
       List.of(

@@ -33,7 +33,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The HTTP API with certificates of {@code openssl}. */
+/**
+ * Tests the HTTP API with certificates created by {@code openssl}.
+ */
 class ApiTlsIT {
   private static final ClusterMonitor FLEET =
       new ClusterMonitor(
@@ -89,7 +91,9 @@ class ApiTlsIT {
     return settings;
   }
 
-  /** Returns whether a client that trusts only this authority gets an answer. */
+  /**
+   * Returns whether a client that trusts only this certificate authority gets a response.
+   */
   private boolean answers(Certificates trusted) throws Exception {
     URI uri = URI.create("https://127.0.0.1:" + port + "/health/live");
     try {
@@ -122,7 +126,7 @@ class ApiTlsIT {
           .startsWith("HTTP/1.1 400 ")
           .endsWith("\r\n\r\nthis port needs https\n");
     }
-    // As on SIGHUP; without it the files are read again within a minute.
+    // Reapply the settings, as SIGHUP does. Without that, the files are reread within a minute.
     unused = use(second.serverCertificate(), second.serverKey());
     await().until(() -> answers(second));
   }

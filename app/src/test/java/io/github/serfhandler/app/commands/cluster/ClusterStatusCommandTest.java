@@ -15,11 +15,15 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code status} with a scripted Serf agent. */
+/**
+ * Tests {@code status} with a scripted Serf agent.
+ */
 class ClusterStatusCommandTest {
   @TempDir Path conf;
 
-  /** Serf alone does not know whether services work. */
+  /**
+   * Serf alone does not know whether services are healthy.
+   */
   @Test
   void aClusterWithoutSerfHandlerIsNotWell() {
     FakeFleet fleet = new FakeFleet();
@@ -56,7 +60,9 @@ class ClusterStatusCommandTest {
     }
   }
 
-  /** Whoever looks for the reason of an outage needs them most then. */
+  /**
+   * An operator who investigates an outage needs the read-only commands even if the settings are invalid.
+   */
   @Test
   void commandsThatOnlyLookWorkWithWrongSettings() throws IOException {
     String mistake = "conf.yml:2: gard.hold: unknown key; did you mean guard.hold?";

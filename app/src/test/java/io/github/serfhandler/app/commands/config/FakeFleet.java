@@ -23,9 +23,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
 
 /**
- * A fake agent with nodes that answer queries as scripted. The nodes are {@code node1}, the agent's
- * own, {@code node2} and {@code node10} with the product shop, and {@code other} without a product.
- * Thread-safe.
+ * A fake Serf agent whose nodes respond to queries as scripted. The nodes {@code node1} (the local node), {@code node2} and {@code node10} have the product shop, and {@code other} has no product. Thread-safe.
  */
 public final class FakeFleet implements AutoCloseable {
   private static final FakeMember NODE1 = FakeMember.named("node1").withTag("products", "shop");
@@ -71,7 +69,9 @@ public final class FakeFleet implements AutoCloseable {
         FakeMember.named("other"));
   }
 
-  /** Replaces the nodes by many of shop, on which nobody answers. */
+  /**
+   * Replaces the nodes with {@code count} nodes of the product shop that never respond.
+   */
   FakeFleet silentNodes(int count) {
     agent.members(
         IntStream.range(0, count)
@@ -80,13 +80,17 @@ public final class FakeFleet implements AutoCloseable {
     return this;
   }
 
-  /** Lets the agent's own node serve peers. */
+  /**
+   * Makes the local node advertise a peer port.
+   */
   public FakeFleet servingPeers() {
     members(NODE1.withTag("config_peer", "7947"));
     return this;
   }
 
-  /** Lets no node answer the next query. */
+  /**
+   * Makes all nodes ignore the next query.
+   */
   public FakeFleet ignoresOneQuery() {
     agent.once(
         "query",
@@ -97,13 +101,17 @@ public final class FakeFleet implements AutoCloseable {
     return this;
   }
 
-  /** Lets a node not get one more of the next queries. */
+  /**
+   * Makes a node miss one query. Each call adds one more.
+   */
   FakeFleet missesOneQuery(String node) {
     missing.add(node);
     return this;
   }
 
-  /** Lets a node answer only queries that last as long as Serf waits. */
+  /**
+   * Makes a node respond only to queries that use Serf's default timeout.
+   */
   FakeFleet isSlow(String node) {
     slow.add(node);
     return this;
@@ -113,7 +121,9 @@ public final class FakeFleet implements AutoCloseable {
     return "--rpc-addr=" + agent.rpcAddr();
   }
 
-  /** Sets the answer of a node to a query. */
+  /**
+   * Sets the response of a node to a query.
+   */
   FakeFleet answer(String query, String node, String text) {
     return answer(query, node, text.getBytes(StandardCharsets.UTF_8));
   }
@@ -123,7 +133,9 @@ public final class FakeFleet implements AutoCloseable {
     return this;
   }
 
-  /** Lets a node have this version of the key. */
+  /**
+   * Makes a node report this version of the key.
+   */
   public FakeFleet holds(String node, long version) {
     return key(node, status(version, "0123456789abcdef", "", Optional.empty()));
   }
@@ -155,7 +167,9 @@ public final class FakeFleet implements AutoCloseable {
         "");
   }
 
-  /** Lets a node know only questions of the first format. It has this version of the key. */
+  /**
+   * Makes a node understand only requests in the first format, and report this version of the key.
+   */
   public FakeFleet holdsInFirstFormat(String node, long version, String hash) {
     String answer =
         "{\"key\":{\"deleted\":false,\"drift\":\"\",\"hash\":\"%s\",\"v\":%d},\"products\":[]}"
@@ -176,7 +190,9 @@ public final class FakeFleet implements AutoCloseable {
     return answer("config_status", node, answer(List.of(), Optional.empty()));
   }
 
-  /** Lets a node say which versions are on their way. */
+  /**
+   * Makes a node report these rolling updates as in progress.
+   */
   FakeFleet hasHeard(String node, RolloutProgress... rollouts) {
     FailedMembers none = new FailedMembers(List.of(), false);
     return answer(

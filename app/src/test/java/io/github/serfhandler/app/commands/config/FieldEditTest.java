@@ -38,7 +38,7 @@ class FieldEditTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        // A text stays a text, and everything else keeps its type.
+        // A string stays a string, and every other value keeps its type.
         "zip=07           | zip                      | '07'",
         "zip=1.10         | zip                      | '1.10'",
         "zip=true         | zip                      | 'true'",
@@ -51,7 +51,7 @@ class FieldEditTest {
         "port=1e400       | port                     | 1e400",
         "debug=true       | debug                    | true",
         "hosts=['a']      | hosts                    | ['a']",
-        // A new member is read as in YAML files.
+        // The value of a new field is parsed as in YAML files.
         "new=5            | new                      | 5",
         "new=1.10         | new                      | 1.10",
         "new=07           | new                      | '07'",

@@ -161,7 +161,9 @@ class LocalCommandsTest {
         .isEqualTo("{\n    \"_version\": 3,\n    \"a\": 1\n}\n");
   }
 
-  /** All messages and settings write a key so. */
+  /**
+   * All messages and settings write a key as PRODUCT/KEY.
+   */
   @Test
   void aKeyCanBeOneArgument() {
     assertThat(run("get", "shop/db").assertDone().out()).contains("5433");
@@ -269,7 +271,9 @@ class LocalCommandsTest {
         .isEqualTo(Update.of(new Key("shop", "db"), 14, json("{'port': 5432, 'user': 'me'}")));
   }
 
-  /** All nodes have the good version again; the one before it is not meant. */
+  /**
+   * Creates the status of a key with the numbers of a rolled-back version and of the previous version. After a failed rolling update, all nodes have the good version again, so {@code rollback} must not choose the one before it.
+   */
   private static ConfigStatus.KeyStatus status(
       Version version, Optional<Long> takenBack, Optional<Long> previous) {
     return new ConfigStatus.KeyStatus(
@@ -299,7 +303,9 @@ class LocalCommandsTest {
         .contains(json("{'port': 5432, 'user': 'me'}"));
   }
 
-  /** Node2 may be the only one that has version 14, and then version 13 is the good one. */
+  /**
+   * Node2 may be the only node with version 14, in which case version 13 is the good one.
+   */
   @Test
   @Tag("slow")
   void rollbackNeverTakesSilenceForAnAnswer() {
@@ -309,7 +315,7 @@ class LocalCommandsTest {
             1, "node2 may have a newer version on trial", "rollback shop db --to=VERSION");
     fleet.assertNoEvent();
     assertThat(fleet.queries(BatchQuery.NAME)).isEmpty();
-    fleet.hasHeard("node1"); // Nothing is on its way.
+    fleet.hasHeard("node1"); // No rolling update is in progress.
     assertThat(run("rollback", "shop", "db", fleet.option()).assertDone().out())
         .startsWith("published shop/db version 14 ");
   }
@@ -361,7 +367,9 @@ class LocalCommandsTest {
     assertThat(FakeFleet.message(fleet.event()).update().version().number()).isEqualTo(16);
   }
 
-  /** It was down when version 14 came, and would go back to version 13. */
+  /**
+   * This node was down when version 14 was published, so it would roll back to version 13.
+   */
   @Test
   void doesNotRollBackFurtherThanOthers() throws InterruptedException {
     Update newest = Update.of(new Key("shop", "db"), 15, json("{'port': 1}"));

@@ -93,7 +93,9 @@ class PublishCommandTest {
             "published shop/db version 13 (event, %d of 462 bytes)\n".formatted(58 + AUTHOR_BYTES));
   }
 
-  /** Serf forgets the message, so it would be lost. */
+  /**
+   * Serf does not keep the message, so the update would be lost.
+   */
   @Test
   void failsIfNoNodeCanStoreIt() throws IOException {
     ConfigStatus.KeyStatus full =
@@ -110,7 +112,8 @@ class PublishCommandTest {
         .assertFailed(
             1,
             "shop/db version 13 was not published: no node has stored it; node1: cannot write db.record: No space left on device");
-    fleet.holds("node2", 12); // It can store it, and the others get it from there.
+    // node2 can store the update, and the other nodes fetch it from there.
+    fleet.holds("node2", 12);
     assertThat(publish().assertDone().out()).startsWith("published shop/db version 13");
   }
 
@@ -129,7 +132,9 @@ class PublishCommandTest {
     assertThat(publish().assertDone().out()).startsWith("published shop/db version 13 (");
   }
 
-  /** Lets all nodes answer that they have a signed version. */
+  /**
+   * Makes all nodes report that they have this signed version.
+   */
   private void allHave(Update held, Optional<String> identity) {
     ConfigStatus.KeyStatus status =
         FakeFleet.status(
@@ -144,7 +149,9 @@ class PublishCommandTest {
     }
   }
 
-  /** Otherwise new nodes would reject the value: they do not trust the old key any more. */
+  /**
+   * Otherwise new nodes, which do not trust the old key, would reject the value.
+   */
   @Test
   void publishesTheSameContentOnceMoreWithANewKey() throws IOException {
     Update held = Update.of(new Key("shop", "db"), 12, CONTENT);
@@ -161,7 +168,9 @@ class PublishCommandTest {
     assertThat(states).containsExactly("unchanged", "published");
   }
 
-  /** Otherwise new nodes would reject the value: its signature names another fleet or none. */
+  /**
+   * Otherwise new nodes would reject the value, because its signature names another cluster or none.
+   */
   @Test
   void publishesTheSameContentOnceMoreAfterAChangeOfTheFleet() throws IOException {
     SigningKey.Pair pair = SigningKey.generate("ops");
@@ -182,7 +191,8 @@ class PublishCommandTest {
 
   @Test
   void refusesToChangeAllNodesAtOnceIfOneWantsTurns() throws IOException {
-    fleet.holds("node1", 12).holds("node10", 12).missesOneQuery("node2"); // The others agree.
+    // The other nodes agree with each other.
+    fleet.holds("node1", 12).holds("node10", 12).missesOneQuery("node2");
     ConfigStatus.KeyStatus held = FakeFleet.status(12, "0123456789abcdef", "", Optional.empty());
     fleet.status(
         "node2",
@@ -211,7 +221,9 @@ class PublishCommandTest {
     assertThat(publish().assertDone().out()).startsWith("published shop/db version 15 (");
   }
 
-  /** Otherwise the one on its way would replace it. */
+  /**
+   * Otherwise the version of the rolling update in progress would replace the published one.
+   */
   @Test
   void publishesAboveAVersionOnItsWay() throws IOException {
     fleet.key("node1", FakeFleet.status(12, "0123456789abcdef", "trying 14", Optional.empty()));
@@ -472,7 +484,9 @@ class PublishCommandTest {
     assertThat(FakeFleet.message(fleet.queries("config_updated").get(0)).wantsAnswer()).isTrue();
   }
 
-  /** Whoever waits for them waits forever; serf-handler status does not miss them either. */
+  /**
+   * Waiting for such nodes would never end. {@code serf-handler status} does not report them as missing either.
+   */
   @Test
   @Tag("slow")
   void doesNotWaitForNodesThatHaveOnlySerf() throws IOException {
@@ -502,7 +516,9 @@ class PublishCommandTest {
         .contains("node10   silent    no serf-handler answers there");
   }
 
-  /** An earlier version looks like Serf alone, and may need more than a second. */
+  /**
+   * A node with an earlier release appears to run only Serf, and may need more than a second to respond.
+   */
   @Test
   void waitsForASlowNodeThatSeemsToHaveOnlySerf() throws IOException {
     Path unused = knowNoHandlerOnNode10();
@@ -525,7 +541,9 @@ class PublishCommandTest {
     assertThat(NodeResults.limit(Duration.ofMillis(100), timeout)).hasMillis(100);
   }
 
-  /** Returns the file that says so. */
+  /**
+   * Records that node10 runs only Serf, and returns the file with that entry.
+   */
   private Path knowNoHandlerOnNode10() throws IOException {
     Path own = Files.createDirectories(folder.resolve("conf/.serf-handler"));
     String known =
@@ -553,7 +571,9 @@ class PublishCommandTest {
     assertThat(publish("--wait", "--format=json").out().split("user is missing", -1)).hasSize(3);
   }
 
-  /** Its check of the update may take longer than the answer to a query. */
+  /**
+   * A node may need longer than the query timeout to validate the update.
+   */
   @Test
   @Tag("slow")
   void asksASilentNodeForTheReason() throws IOException {
@@ -584,7 +604,9 @@ class PublishCommandTest {
     assertThat(run.out()).endsWith("node2   applied   -\n");
   }
 
-  /** A restart takes its time, and nodes that restart one after the other wait for their turns. */
+  /**
+   * A restart takes time, and nodes that restart in sequence have to wait for each other.
+   */
   @Test
   @Tag("slow")
   void whatGoesAsPlannedIsNoFailure() throws IOException {
@@ -673,7 +695,8 @@ class PublishCommandTest {
         .endsWith(
             "the other nodes of shop get it, too: node1, node10; to try it on one node first, use --rolling\n");
     Request query = fleet.queries("config_updated").get(0);
-    assertThat(query.field("Timeout")).isNotEqualTo(0L); // That would be Serf's own.
+    // Zero would select Serf's default timeout.
+    assertThat(query.field("Timeout")).isNotEqualTo(0L);
     publish("--wait", "--wait-for=gone").assertFailed(1, "no alive node is called \"gone\"");
     String[] tags = {"--tag=role=^we", "--tag=products=blog"};
     run = publish("--wait", tags[0], tags[1]).assertDone();
@@ -759,13 +782,15 @@ class PublishCommandTest {
     }
   }
 
-  /** The nodes of a new product know no fleet yet. */
+  /**
+   * The nodes of a new product do not know the cluster identity yet.
+   */
   @Test
   void signsForTheFleetThatNodesOfOtherProductsName() throws IOException {
     Path key = Files.writeString(folder.resolve("ops.key"), SigningKey.generate("ops").text());
     Optional<String> identity = FleetIdentity.of("production").known();
     fleet.status("other", new ConfigStatus(List.of(), false, Optional.empty(), identity, false));
-    fleet.ignoresOneQuery(); // About the key.
+    fleet.ignoresOneQuery(); // The ignored query is the one about the key.
     publish("--version=1", "--signing-key=" + key).assertDone();
     assertThat(FakeFleet.message(fleet.event()).update().signature().orElseThrow())
         .startsWith(identity.orElseThrow());

@@ -20,7 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code config publish --rolling} with scripted answers of three nodes. */
+/**
+ * Tests {@code config publish --rolling} with scripted responses from three nodes.
+ */
 class RollingPublicationIT {
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path folder;

@@ -26,7 +26,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests what {@code config set} does while others publish, with a fake agent. */
+/**
+ * Tests {@code config set} during concurrent publications, with a fake Serf agent.
+ */
 class SetCommandTest {
   private static final Update FIRST = update(12, "{\"port\": 5432, \"user\": \"me\"}");
 
@@ -49,7 +51,9 @@ class SetCommandTest {
     fleet.close();
   }
 
-  /** Brings an update to this node. */
+  /**
+   * Applies an update on the local node.
+   */
   private void store(Update update) throws InterruptedException {
     FileStore files = new FileStore(Clock.systemUTC(), line -> {});
     ConfigStore store = new ConfigStore(folder, files, Clock.systemUTC(), 2, line -> {});
@@ -57,7 +61,9 @@ class SetCommandTest {
         new Replica(store, Trust.of(List.of()), UpdateValidator.ACCEPT_ALL).apply(update, "event");
   }
 
-  /** Lets another node have an update. */
+  /**
+   * Makes node2 report that it has this update.
+   */
   private void report(Update update) {
     String hash = update.version().sha256();
     var unused =
@@ -71,7 +77,9 @@ class SetCommandTest {
     return Run.of(args.toArray(new String[0]));
   }
 
-  /** Runs the command on a node that gets the other update a little later than others. */
+  /**
+   * Runs {@code config set} on a node that receives a concurrent update slightly later than the other nodes.
+   */
   private Run setDuring(Update other) throws InterruptedException {
     report(other);
     CompletableFuture<Run> run = CompletableFuture.supplyAsync(() -> set("db", "port=5433"));

@@ -78,7 +78,9 @@ class StatusCommandTest {
         .isEqualTo(List.of("silent0", "silent1", "silent2"));
   }
 
-  /** Each product that has no room in an answer needs a question of its own. */
+  /**
+   * Each product that does not fit into a response needs a separate query.
+   */
   @Test
   void waitsOnlyOnceForASilentNode() {
     ConfigStatus full =
@@ -190,7 +192,9 @@ class StatusCommandTest {
                 + " serf-handler config restore shop db\n");
   }
 
-  /** A file without {@code _version}, or that is no JSON, was edited as well. */
+  /**
+   * A file that lacks {@code _version} or is not valid JSON is also treated as edited.
+   */
   @Test
   void saysHowToRestoreABrokenFile() {
     fleet.key("node1", key(12, ONE));

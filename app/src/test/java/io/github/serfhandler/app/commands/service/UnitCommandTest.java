@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** {@code scripts/check-units} runs the commands in a real unit. */
+/**
+ * Tests how a command detects its systemd unit. {@code scripts/check-units} runs the commands in a real unit.
+ */
 class UnitCommandTest {
   @Test
   void knowsTheCommandsBesideAnApplication() {
@@ -13,7 +15,7 @@ class UnitCommandTest {
     Map<String, String> stop = Map.of("INVOCATION_ID", "1", "SERVICE_RESULT", "success");
     assertThat(start).matches(UnitCommand::isInUnit);
     assertThat(stop).matches(UnitCommand::isInUnit);
-    // A shell of a desktop session, and a deployment that a service of its own runs.
+    // The environment of a shell in a desktop session, or of a deployment that runs as its own service.
     assertThat(UnitCommand.isInUnit(Map.of("INVOCATION_ID", "1"))).isFalse();
     assertThat(UnitCommand.isInUnit(Map.of())).isFalse();
   }

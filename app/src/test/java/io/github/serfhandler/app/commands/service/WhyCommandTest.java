@@ -42,7 +42,9 @@ class WhyCommandTest {
     answer("fake", "web1", "web2", "bad");
   }
 
-  /** Lets serf-handler answer on these nodes that none of their services is out of service. */
+  /**
+   * Makes these nodes respond that none of their services is out of rotation.
+   */
   private void answer(String... nodes) {
     agent.on(
         "query",
@@ -70,7 +72,9 @@ class WhyCommandTest {
         FakeMember.named("gone").withTag("svc", "shop/db:1").withStatus("failed"));
   }
 
-  /** Clients can connect to port 80 of these texts, which is another one. */
+  /**
+   * Replaces port 80 in the text with the port of the test's listening socket, so that clients can connect.
+   */
   private String port(String text) {
     return text.replace(":80", ":" + web.getLocalPort());
   }
@@ -122,7 +126,9 @@ class WhyCommandTest {
     }
   }
 
-  /** Without an agent, the files keep the old port. */
+  /**
+   * Without a running daemon, the files keep the old port.
+   */
   @Test
   void findsFilesThatDoNotFollow() throws IOException {
     assertThat(run("members").status()).isZero();
@@ -138,7 +144,9 @@ class WhyCommandTest {
         .startsWith("shop/web: 0 of 2 in use on this node\n\nshop/web:80 on web1 ");
   }
 
-  /** As on a full disk, where the status file keeps its last text. */
+  /**
+   * Simulates a full disk, on which the status file keeps its last content.
+   */
   @Test
   void tellsWhatTheAgentKnowsNowAndNotWhatItsFileSays() throws Exception {
     assertThat(run("members").status()).isZero();
@@ -193,7 +201,7 @@ class WhyCommandTest {
     assertThat(run("members").status()).isZero();
     answer("fake", "web1");
     assertThat(out("why shop/web web2", 0))
-        .doesNotContain("nobody checks"); // Only Serf runs there.
+        .doesNotContain("nobody checks"); // So far, web2 is known to run only Serf.
     Files.writeString(
         conf.resolve(".serf-handler/nodes.json"),
         """

@@ -49,7 +49,9 @@ class WhyInstanceTest {
     return new Member(name, InetAddress.getLoopbackAddress(), 7946, tags, status);
   }
 
-  /** Follows the instance on web1; there is another one on web2. */
+  /**
+   * Returns the diagnosis of the instance on web1. A second instance runs on web2.
+   */
   private WhyInstance why(WhyFile... files) {
     Catalog catalog =
         Catalog.of(
@@ -86,7 +88,9 @@ class WhyInstanceTest {
     return node.instance(node.services().get(0));
   }
 
-  /** Returns a file that shows web1 or not. */
+  /**
+   * Returns a generated file, which lists web1 if {@code isShown} is true.
+   */
   private static WhyFile file(boolean isCurrent, boolean isShown, String problem) {
     Set<Instance> shown = isShown ? Set.of(web1()) : Set.of();
     return new WhyFile("lb.cfg", true, true, isCurrent, shown, true, problem, Optional.empty());
@@ -117,7 +121,9 @@ class WhyInstanceTest {
     assertThat(why.remedy()).endsWith("on web1: ss -ltn 'sport = :80'");
   }
 
-  /** What its node answers, and the command that mends it. */
+  /**
+   * Each row has the reason that the instance's node reports, and the suggested remedy.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -27,7 +27,9 @@ class PathOverlapsTest {
     Path unused = Files.createSymbolicLink(folder.resolve("link"), folder.resolve("tree"));
   }
 
-  /** Compares the paths of flags without their dashes; {@code /} is the folder of the test. */
+  /**
+   * Finds overlaps among the paths in these flags, which are written without dashes. {@code /} stands for the test's folder.
+   */
   private PathOverlaps overlaps(String flags) {
     Map<String, String> values = new HashMap<>(Map.of("--conf-dir", folder + "/conf"));
     for (String flag : flags.split(" ")) {

@@ -31,7 +31,7 @@ public final class MsgpackReader {
   private final StringCache cache = new StringCache();
   private int position;
   private int end;
-  private long before; // bytes of this frame that have left the buffer
+  private long before; // Bytes of this frame that were consumed before the start of the buffer.
 
   public MsgpackReader(InputStream in) {
     this(in, 64 << 20, 250_000);
@@ -43,7 +43,9 @@ public final class MsgpackReader {
     this.maxEntries = maxEntries;
   }
 
-  /** Waits for more data and reads none of it, so that the stream stays usable after a timeout. */
+  /**
+   * Waits for more data without consuming any, so that the stream stays usable after a timeout.
+   */
   public void await() throws IOException {
     if (position == end) {
       fill(1);
@@ -60,13 +62,17 @@ public final class MsgpackReader {
     return before + position;
   }
 
-  /** Returns up to 8 bytes that were read last and buffered bytes after them, for messages. */
+  /**
+   * Returns the last bytes read, at most 8, followed by some buffered bytes, for error messages.
+   */
   public byte[] glimpse() {
     int from = Math.max(0, position - (int) Math.min(8, frameBytes()));
     return Arrays.copyOfRange(buffer, from, Math.min(end, from + 40));
   }
 
-  /** Reads the head of a map: the number of entries that follow; 0 for nil. */
+  /**
+   * Reads a map header and returns the number of entries that follow; 0 for nil.
+   */
   public int map(String what) throws IOException {
     int first = next();
     if (first >= FIXMAP && first < FIXARRAY) {
@@ -80,7 +86,9 @@ public final class MsgpackReader {
     };
   }
 
-  /** Reads the head of a list: the number of values that follow; 0 for nil. */
+  /**
+   * Reads an array header and returns the number of values that follow; 0 for nil.
+   */
   public int array(String what) throws IOException {
     int first = next();
     if (first >= FIXARRAY && first < FIXSTR) {
@@ -99,7 +107,9 @@ public final class MsgpackReader {
     return text(length("a string", what));
   }
 
-  /** As {@link #string}, for repeated texts: equal ones share memory. */
+  /**
+   * Reads a string that is likely to recur, using a cache so that equal strings share memory.
+   */
   public String symbol(String what) throws IOException {
     return symbol(length("a string", what));
   }
@@ -145,7 +155,7 @@ public final class MsgpackReader {
       case FLOAT64 -> Double.longBitsToDouble(big(8));
       default -> {
         long value = number(first, what);
-        // The one integer that does not fit a long; exactness is not wanted of a double.
+        // Only a large uint64 does not fit into a long. Losing its lowest bit is harmless in a double.
         yield first == UINT64 && value < 0 ? (value >>> 1) * 2.0 : value;
       }
     };
@@ -287,7 +297,9 @@ public final class MsgpackReader {
     return text;
   }
 
-  /** As {@link #text}, for texts that are likely to be repeated. */
+  /**
+   * Reads a string of the given length through the cache.
+   */
   private String symbol(int length) throws IOException {
     if (length > StringCache.MAX_LENGTH) {
       return text(length);

@@ -10,9 +10,7 @@ import java.util.Collection;
 import java.util.Map;
 
 /**
- * Builds a request in memory, to be sent with one write. Not thread-safe. Uses the shortest
- * encoding of each value. A longer request than {@link #MAX_BYTES} causes an {@link
- * IllegalArgumentException}.
+ * Builds a MessagePack request in memory, to be sent in one write. Not thread-safe. Uses the shortest encoding of each value. A request longer than {@link #MAX_BYTES} causes an {@link IllegalArgumentException}.
  */
 public final class MsgpackWriter {
   /** The maximum size of a request. */
@@ -52,12 +50,16 @@ public final class MsgpackWriter {
     return one(value ? TRUE : FALSE);
   }
 
-  /** Writes the head of a map with this number of entries. */
+  /**
+   * Writes a map header with this number of entries.
+   */
   public MsgpackWriter map(int entries) {
     return head(entries, FIXMAP, 16, MAP16);
   }
 
-  /** Writes the head of a list with this number of values. */
+  /**
+   * Writes an array header with this number of values.
+   */
   public MsgpackWriter array(int entries) {
     return head(entries, FIXARRAY, 16, ARRAY16);
   }
@@ -121,7 +123,9 @@ public final class MsgpackWriter {
     return big(UINT32, value, 4);
   }
 
-  /** Writes a length; longer ones than two bytes would exceed the limit. */
+  /**
+   * Writes a header with a length. Two bytes suffice, because a greater length would exceed the request size limit.
+   */
   private MsgpackWriter head(int count, int fix, int fixEnd, int two) {
     return count < fixEnd ? one(fix | count) : big(two, count, 2);
   }

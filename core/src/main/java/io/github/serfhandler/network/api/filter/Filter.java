@@ -11,9 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 
 /**
- * The parser of Consul's filter language: {@code Service.Meta.env == prod and not (Node.Meta["x y"]
- * is empty or v1 in Service.Tags)}. Used for one expression.
- *
+ * Parses Consul's filter language, for example {@code Service.Meta.env == prod and not (Node.Meta["x y"] is empty or v1 in Service.Tags)}. An instance parses one expression.
  * <pre>
  * or    = and { "or" and }                 and   = not { "and" not }
  * not   = "not" not | "(" or ")" | match
@@ -24,16 +22,18 @@ import java.util.function.Predicate;
  * value = text or letters, digits and _ / - . :
  * text  = "…" with escapes as in Go | `…`
  * </pre>
- *
- * <p>Unlike Consul, it accepts hyphens in names, and host names and addresses without quotes.
- *
- * @param <T> what is filtered
+ * <p>Unlike Consul, this parser accepts hyphens in names, and unquoted host names and addresses.
+ * @param <T> the type of the filtered elements
  */
 public final class Filter<T> {
-  /** Requests with longer headers do not get here anyway. */
+  /**
+   * The maximum length of an expression. The HTTP server rejects requests with longer headers anyway.
+   */
   static final int MAX_LENGTH = 4096;
 
-  /** The maximum number of brackets and {@code not} in each other. */
+  /**
+   * The maximum nesting depth of parentheses and {@code not}.
+   */
   static final int MAX_DEPTH = 50;
 
   private static final int END = -1;
@@ -46,11 +46,10 @@ public final class Filter<T> {
   private int depth;
 
   /**
-   * A word or text in an expression.
-   *
-   * @param start where it begins
-   * @param path its parts, if it can be the name of a field; otherwise empty
-   * @param value what it stands for as a value
+   * An unquoted word or a quoted string in an expression.
+   * @param start its position in the expression
+   * @param path its components if it can be a field selector; otherwise empty
+   * @param value its content when it is used as a value
    */
   private record Operand(int start, List<String> path, String value) {}
 
@@ -61,22 +60,25 @@ public final class Filter<T> {
   }
 
   /**
-   * Returns the filter of a request; without one, everything matches. It can be used by one thread.
-   *
-   * @throws HttpException with the position and what was expected there, if it is invalid
+   * Parses the {@code filter} parameter of a request. Without one, everything matches. The result must be used by one thread only.
+   * @throws HttpException if the filter is invalid; the message gives the position and what was expected there
    */
   public static <T> Predicate<T> of(ServerRequest request, FilterFields<T> fields) {
     return of(request, fields, "");
   }
 
-  /** Returns the filter of a request for the elements of a datacenter. */
+  /**
+   * Parses the {@code filter} parameter of a request for the elements of the given datacenter.
+   */
   public static <T> Predicate<T> of(
       ServerRequest request, FilterFields<T> fields, String datacenter) {
     String text = request.parameter("filter").orElse("");
     return text.isBlank() ? element -> true : parse(text, fields, datacenter);
   }
 
-  /** The same for the text of a filter. */
+  /**
+   * Parses a filter expression for the elements of the given datacenter.
+   */
   static <T> Predicate<T> parse(String text, FilterFields<T> fields, String datacenter) {
     if (text.length() > MAX_LENGTH) {
       throw new HttpException(
@@ -97,7 +99,7 @@ public final class Filter<T> {
     do {
       parts.add(and());
     } while (skip("or"));
-    // Not a chain of predicates: a long one would need much of the stack.
+    // Loop instead of chaining predicates, because a long chain would need a deep stack.
     return parts.size() == 1
         ? parts.get(0)
         : element -> {

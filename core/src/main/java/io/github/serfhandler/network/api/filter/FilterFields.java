@@ -15,16 +15,14 @@ import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link Filter} can select of an object, by name, and how it compares it. Not changed after
- * it was built, then thread-safe.
- *
- * <p>Of a list of objects, one that matches is enough: {@code Checks.Status != passing} means that
- * some check does not pass. A missing entry of a map is empty and equals nothing.
- *
+ * Defines the fields of an object that a {@link Filter} can select by name, and how each is compared. Thread-safe once it is built and no longer modified.
+ * <p>A list of objects matches if any element does: {@code Checks.Status != passing} means that at least one check is not passing. A missing map entry is empty and is not equal to any value.
  * @param <T> the type of the object
  */
 public final class FilterFields<T> {
-  /** How many characters the patterns of a filter may look at; some 0.1 s. Bad ones never end. */
+  /**
+   * The number of characters that the regular expressions of one filter may read in total, which takes about 0.1 s. Pathological patterns would otherwise never finish.
+   */
   private static final int MAX_PATTERN_STEPS = 10_000_000;
 
   /** The comparisons, each of which can be negated. */
@@ -43,10 +41,9 @@ public final class FilterFields<T> {
 
   /**
    * A comparison with a value.
-   *
-   * @param value {@code ""} where it needs none
-   * @param steps counts what all patterns of the filter look at
-   * @param datacenter the one that has all elements
+   * @param value the value; {@code ""} if the operator takes none
+   * @param steps counts the characters that all regular expressions of the filter have read
+   * @param datacenter the datacenter that contains the filtered elements
    */
   record Comparison(
       Operator operator, boolean negated, String value, AtomicInteger steps, String datacenter) {
@@ -61,7 +58,9 @@ public final class FilterFields<T> {
     }
   }
 
-  /** A field, or what {@code rest} names in it, as something to compare. */
+  /**
+   * Builds the predicate for a field, or for the nested field that {@code rest} selects in it.
+   */
   private interface Selectable<T> {
     Predicate<T> test(List<String> rest, Comparison test);
   }
@@ -74,9 +73,8 @@ public final class FilterFields<T> {
   }
 
   /**
-   * Returns a test of the field with this path.
-   *
-   * @throws IllegalArgumentException if there is none, or it cannot be compared so
+   * Returns a predicate that applies a comparison to the field at the given path.
+   * @throws IllegalArgumentException if the field does not exist or does not support the comparison
    */
   Predicate<T> test(List<String> path, Comparison test) {
     Selectable<T> field = path.isEmpty() ? null : fields.get(path.get(0));
@@ -100,7 +98,9 @@ public final class FilterFields<T> {
     }
   }
 
-  /** Adds a text; {@code in} looks for a part of it. */
+  /**
+   * Adds a string field, for which {@code in} tests for a substring.
+   */
   public FilterFields<T> text(String name, Function<T, String> getter) {
     return add(
         name,
@@ -111,7 +111,9 @@ public final class FilterFields<T> {
         });
   }
 
-  /** Adds the name of the datacenter. */
+  /**
+   * Adds the field {@code Datacenter}.
+   */
   public FilterFields<T> datacenter() {
     return add(
         "Datacenter",
@@ -122,7 +124,9 @@ public final class FilterFields<T> {
         });
   }
 
-  /** Adds a truth value. */
+  /**
+   * Adds a boolean field.
+   */
   public FilterFields<T> flag(String name, Predicate<T> getter) {
     return add(
         name,
@@ -140,7 +144,9 @@ public final class FilterFields<T> {
         });
   }
 
-  /** Adds a whole number. */
+  /**
+   * Adds an integer field.
+   */
   public FilterFields<T> number(String name, ToLongFunction<T> getter) {
     return add(
         name,
@@ -160,7 +166,9 @@ public final class FilterFields<T> {
         });
   }
 
-  /** Adds a list of texts; {@code in} looks for an element. */
+  /**
+   * Adds a field with a list of strings, for which {@code in} tests for an element.
+   */
   public FilterFields<T> texts(String name, Function<T, ? extends Collection<String>> getter) {
     return add(
         name,
@@ -174,7 +182,9 @@ public final class FilterFields<T> {
         });
   }
 
-  /** Adds texts by name; {@code in} looks for a name. */
+  /**
+   * Adds a field with a map of strings, for which {@code in} tests for a key.
+   */
   public FilterFields<T> map(String name, Function<T, Map<String, String>> getter) {
     return add(
         name,
@@ -189,7 +199,9 @@ public final class FilterFields<T> {
         });
   }
 
-  /** Adds objects by name; {@code in} looks for a name. */
+  /**
+   * Adds a field with a map of objects, for which {@code in} tests for a key.
+   */
   public <U> FilterFields<T> objects(
       String name, Function<T, ? extends Map<String, U>> getter, FilterFields<U> parts) {
     return add(
@@ -217,7 +229,9 @@ public final class FilterFields<T> {
     };
   }
 
-  /** Adds an object with fields of its own. */
+  /**
+   * Adds a nested object with its own fields.
+   */
   public <U> FilterFields<T> object(String name, Function<T, U> getter, FilterFields<U> parts) {
     return add(
         name,
@@ -227,7 +241,9 @@ public final class FilterFields<T> {
         });
   }
 
-  /** The same for an object that is also comparable itself, by its name. */
+  /**
+   * Adds a nested object that has its own fields and can also be compared as a whole, as the string that {@code text} returns.
+   */
   public <U> FilterFields<T> object(
       String name, Function<T, U> getter, FilterFields<U> parts, Function<U, String> text) {
     return add(
@@ -243,7 +259,9 @@ public final class FilterFields<T> {
     return element -> matches.test(text.apply(element));
   }
 
-  /** Adds a list of objects, of which one must match. */
+  /**
+   * Adds a list of objects, which matches if any element does.
+   */
   public <U> FilterFields<T> anyOf(
       String name, Function<T, List<U>> getter, FilterFields<U> parts) {
     return add(
@@ -257,7 +275,9 @@ public final class FilterFields<T> {
         });
   }
 
-  /** Returns the test of a text; null is one that is missing. */
+  /**
+   * Returns the predicate for a string, in which null represents a missing value.
+   */
   private static Predicate<@Nullable String> text(Comparison test) {
     String value = test.value();
     return switch (test.operator()) {
@@ -279,7 +299,8 @@ public final class FilterFields<T> {
     return text -> {
       try {
         return text != null && pattern.matcher(new CountedText(text, steps)).find();
-      } catch (StackOverflowError e) { // Java's patterns need it for each repetition of a group.
+      // Java's regular expressions use stack space for each repetition of a group.
+      } catch (StackOverflowError e) {
         throw tooSlow();
       }
     };
@@ -290,7 +311,9 @@ public final class FilterFields<T> {
         400, "invalid filter: the patterns after \"matches\" take too long; use simpler ones");
   }
 
-  /** A text that can be read only so often. Used by one thread. */
+  /**
+   * A {@code CharSequence} that fails once too many characters have been read. Used by one thread.
+   */
   private record CountedText(String text, AtomicInteger steps) implements CharSequence {
     @Override
     public int length() {

@@ -62,22 +62,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The published configuration of this node as Consul's key-value pairs, each key as {@code
- * PRODUCT/KEY} and as {@code config/PRODUCT/KEY}; and the {@link PlainPair}s of its own products.
- * Thread-safe.
- *
- * <p>A thread looks for changes every five seconds, and at once after {@link #changed}. It keeps
- * the names and versions in memory; contents are read when they are asked for.
- *
- * <p>Requests without a token see only the products that this node belongs to, because every user
- * of the machine can send them. A file keeps the names of these products for the next process, so
- * that applications get their configuration also if the Serf agent is away when it starts.
+ * Serves this node's published configuration through Consul's key-value API. Each key appears as {@code PRODUCT/KEY} and as {@code config/PRODUCT/KEY}. The {@link PlainPair}s of the node's own products are served too. Thread-safe.
+ * <p>A background thread scans for changes every five seconds, and immediately after {@link #changed}. Names and versions are kept in memory; values are read on request.
+ * <p>Requests without a token see only the products that this node belongs to, because every user of the machine can send them. The names of these products are saved in a file, so that applications get their configuration even if the Serf agent is down when the next process starts.
  */
 public final class KeyValues implements AutoCloseable {
   private static final long REFRESH_NANOS = Duration.ofSeconds(5).toNanos();
   private static final int MAX_ANSWER_BYTES = 8 * 1024 * 1024;
 
-  /** How long a change may take until requests see it. */
+  /**
+   * The longest time that a write waits to become visible to reads.
+   */
   private static final Duration MAX_DELAY = Duration.ofSeconds(5);
 
   private static final String PATH = "/v1/kv/";
@@ -85,15 +80,21 @@ public final class KeyValues implements AutoCloseable {
   private static final String OWN_PRODUCTS_FILE = "own-products.json";
   private static final String OWN_PRODUCTS = "products";
 
-  /** Each key also has a name that begins with this. */
+  /**
+   * The prefix of each key's alias.
+   */
   private static final String PREFIX = KvMapping.ALIAS_FOLDER;
 
-  /** The part of the data that shows all keys, and the one with those of the own products. */
+  /**
+   * The name of the {@link IndexedData} part that covers all keys. {@link #OWN} names the part with the keys of this node's products.
+   */
   private static final String ALL = "/";
 
   private static final String OWN = "//";
 
-  /** A key and its newest version; without one if its record cannot be read. */
+  /**
+   * A key and its newest version, which is empty if the key's history file is unreadable.
+   */
   private record Pair(Key key, Optional<Version> version) {}
 
   private final ConfigStore store;
@@ -102,48 +103,65 @@ public final class KeyValues implements AutoCloseable {
   private final IndexedData<SortedMap<String, Pair>> pairs;
   private final KeyWriter writer = new KeyWriter(this);
 
-  /** Reads values one after the other: a few long ones at the same time would fill the memory. */
+  /**
+   * Reads values one at a time, because a few large values at once would exhaust the heap.
+   */
   private final ExecutorService reader = WorkerThread.executor("api-values", Integer.MAX_VALUE);
 
-  /** The same for requests that want many, so that nobody waits for them. */
+  /**
+   * Reads values one at a time for requests with {@code recurse} or {@code keys}, so that they do not delay single-key requests.
+   */
   private final ExecutorService bulkReader = WorkerThread.executor("api-all", Integer.MAX_VALUE);
 
   private final System.Logger log;
   private final WorkerThread worker = new WorkerThread();
   private volatile BiConsumer<ConfigIndex, ConfigIndex.Refreshed> listener = (keys, news) -> {};
 
-  /** Null until the Serf agent answers. */
+  /**
+   * The products whose keys are served; null until the Serf agent responds.
+   */
   private volatile @Nullable Set<String> products;
 
-  /** The products that this node belongs to; null if no Serf agent has ever said so. */
+  /**
+   * The products that this node belongs to; null if no Serf agent has ever reported them.
+   */
   private volatile @Nullable Set<String> ownProducts;
 
-  /** All products of the cluster, and the one in which new plain pairs are kept. */
+  /**
+   * All products of the cluster. New plain pairs are stored in {@link #defaultProduct}.
+   */
   private volatile Set<String> clusterProducts = Set.of();
 
   private volatile String defaultProduct = "";
 
-  /** Changes of this process that requests do not see yet. */
+  /**
+   * Writes by this process that are not yet visible to reads.
+   */
   private final Set<Written> written = ConcurrentHashMap.newKeySet();
 
-  /** A change, and who waits until requests see it. */
+  /**
+   * A write, with a future that completes when it becomes visible to reads.
+   */
   private record Written(Key key, Version version, CompletableFuture<Void> shown) {}
 
-  // Used by the worker.
+  // Confined to the worker thread.
   private final StateFile ownProductsFile;
   private List<String> problems = List.of();
 
-  /** The names of the keys that are plain pairs. */
+  /**
+   * The API name of each key that holds a plain pair.
+   */
   private Map<Key, String> plainNames = Map.of();
 
-  /** Whether the files were read. */
+  /**
+   * Whether the initial scan of the files has finished.
+   */
   private volatile boolean isRead;
 
   /**
-   * Creates it with a thread that looks for changes.
-   *
-   * @param index the keys of the store; closed with this
-   * @param showsKeys false to have no key-value pairs
+   * Creates the API and starts the thread that scans for changes.
+   * @param index the index of the configuration store; closed with this object
+   * @param showsKeys false to disable the key-value API
    */
   public KeyValues(ConfigIndex index, boolean showsKeys, Executor executor, System.Logger log) {
     this.store = index.store();
@@ -161,13 +179,17 @@ public final class KeyValues implements AutoCloseable {
     worker.start("api-configuration", this::refresh, log);
   }
 
-  /** Sets who sees the configuration after each refresh. */
+  /**
+   * Sets a listener that receives the configuration index after each refresh.
+   */
   public void listener(BiConsumer<ConfigIndex, ConfigIndex.Refreshed> next) {
     listener = next;
     worker.signal();
   }
 
-  /** Sets who publishes what requests write; null while nobody can. */
+  /**
+   * Sets the supplier of the publisher for write requests. The supplier returns null while publishing is unavailable.
+   */
   public void publisher(Supplier<@Nullable LocalPublisher> publisher) {
     writer.publisher(publisher);
   }
@@ -180,10 +202,9 @@ public final class KeyValues implements AutoCloseable {
   }
 
   /**
-   * Sets the products whose keys are shown. Before, these are all that have files.
-   *
-   * @param own those that the tags of this node name; none if they are lost at the moment
-   * @param subscribed the own products of a node whose tags never named any
+   * Sets the products whose keys are served. Until the first call, all products that have files are served.
+   * @param own the products in this node's tags; empty while the tags are lost
+   * @param subscribed the fallback for {@code own} on a node whose tags have never named a product
    */
   public void products(Set<String> names, Collection<String> own, Set<String> subscribed) {
     boolean isNew = !names.equals(products);
@@ -201,8 +222,7 @@ public final class KeyValues implements AutoCloseable {
   }
 
   /**
-   * Sets which names stand for configuration.
-   *
+   * Sets the products of the cluster, which determine which API names refer to configuration keys.
    * @param first the default product of this node; empty if it has none
    */
   public void cluster(Set<String> all, String first) {
@@ -225,13 +245,12 @@ public final class KeyValues implements AutoCloseable {
   }
 
   /**
-   * Returns where a pair is written.
-   *
-   * @throws RejectedException as {@link KvMapping#of} does
+   * Returns the key and content under which a pair is stored.
+   * @throws RejectedException in the same cases as {@link KvMapping#of}
    */
   KvMapping mapping(PlainPair pair) {
     Set<String> targets = new TreeSet<>(Objects.requireNonNullElse(ownProducts, Set.<String>of()));
-    // The publisher rejects a product that this node does not keep.
+    // The publisher rejects a product that this node does not store.
     configuration(pair.name()).ifPresent(key -> targets.add(key.product()));
     find(pair.name()).ifPresent(key -> targets.add(key.product()));
     String product = defaultProduct;
@@ -249,7 +268,9 @@ public final class KeyValues implements AutoCloseable {
         || index.products().contains(name);
   }
 
-  /** Returns the key in which a plain pair is kept, or will be. */
+  /**
+   * Returns the configuration key in which a plain pair is or will be stored.
+   */
   Key plainKey(String name) {
     Pair known = pairs.read(ALL).data().get(name);
     if (known != null && PlainPair.isKey(known.key())) {
@@ -264,7 +285,9 @@ public final class KeyValues implements AutoCloseable {
     return PlainPair.key(product, name);
   }
 
-  /** Returns whether somebody may see the keys of a product. */
+  /**
+   * Returns whether a client may read the keys of a product.
+   */
   public boolean isReadable(String product, Sender sender) {
     return sender.allowed() || isOwn(product);
   }
@@ -274,7 +297,9 @@ public final class KeyValues implements AutoCloseable {
     return own == null || own.contains(product);
   }
 
-  /** Fails if there are no key-value pairs. */
+  /**
+   * Fails with status 403 if the key-value API is disabled.
+   */
   void requireShown() {
     if (!showsKeys) {
       throw new HttpException(403, "the API has no key-value pairs; set api.kv: on");
@@ -290,8 +315,7 @@ public final class KeyValues implements AutoCloseable {
   }
 
   /**
-   * Returns a condition for the newest version of a key: that it is still the one which had this
-   * index, as the member {@code ModifyIndex}; for 0 that there is none.
+   * Returns a check-and-set condition on a key's newest version: it must still be the version that had the given {@code ModifyIndex}. For index 0, the key must not exist.
    */
   Predicate<Optional<Version>> unchangedSince(String name, long modifyIndex) {
     if (modifyIndex == 0) {
@@ -304,7 +328,9 @@ public final class KeyValues implements AutoCloseable {
         : newest -> newest.equals(pair.version());
   }
 
-  /** Completes when requests see the present version of a key, or after seconds. */
+  /**
+   * Returns a future that completes when the current version of a key is visible to reads, or after a few seconds.
+   */
   CompletableFuture<Void> shown(Key key) throws InterruptedException {
     CompletableFuture<Void> shown = new CompletableFuture<>();
     Optional<Version> version = store.newest(key);
@@ -331,12 +357,16 @@ public final class KeyValues implements AutoCloseable {
     }
   }
 
-  /** Looks for changes now. */
+  /**
+   * Triggers an immediate scan for changes.
+   */
   public void changed() {
     worker.signal();
   }
 
-  /** Keeps the names of the own products for the next process. */
+  /**
+   * Saves the names of this node's products for the next process.
+   */
   private void keepOwnProducts() {
     Set<String> own = ownProducts;
     if (own != null) {
@@ -395,8 +425,7 @@ public final class KeyValues implements AutoCloseable {
   }
 
   /**
-   * Returns whether a key is published, or may be because its record cannot be read. The metadata
-   * of single instances are no configuration that applications look for.
+   * Returns whether a key is served: it is published, or it might be because its history file is unreadable. Per-instance metadata is omitted, because applications do not expect it among their configuration.
    */
   private boolean isShown(Key key, KeyState state) {
     if (NodeMetadata.isKey(key.name())) {
@@ -435,7 +464,9 @@ public final class KeyValues implements AutoCloseable {
     pairs.update(all, parts);
   }
 
-  /** Returns the name of a plain pair; empty for other keys, and while it cannot be read. */
+  /**
+   * Returns the API name of a plain pair; empty for other keys, and while the pair is unreadable.
+   */
   private String plainName(Pair pair) throws InterruptedException {
     String known = plainNames.get(pair.key());
     if (known != null || !PlainPair.isKey(pair.key()) || pair.version().isEmpty()) {
@@ -459,16 +490,20 @@ public final class KeyValues implements AutoCloseable {
     return own;
   }
 
-  /** Returns the name that a request is about. */
+  /**
+   * Returns the key name in the request path.
+   */
   static String name(ServerRequest request) {
     return request.path().substring(PATH.length());
   }
 
-  /** Answers {@code GET /v1/kv/KEY}. */
+  /**
+   * Handles {@code GET /v1/kv/KEY}.
+   */
   private CompletionStage<ServerResponse> get(ServerRequest request) {
     BlockingQuery wait = BlockingQuery.of(request);
     if (showsKeys && !isRead) {
-      // Not 404: clients would take all keys for deleted.
+      // With a 404, clients would assume that all keys were deleted.
       throw new HttpException(500, "the configuration is being read; try again");
     }
     String key = request.path().substring(PATH.length());
@@ -529,8 +564,7 @@ public final class KeyValues implements AutoCloseable {
   }
 
   /**
-   * Fails if a key would be missing in the answer because its record or its product cannot be read.
-   * Clients would take it for deleted.
+   * Fails if a key would be missing from the response because its history file or its product is unreadable. Clients would assume that the key was deleted.
    */
   private void requireReadable(
       Sender sender, String key, boolean many, SortedMap<String, Pair> shown) {
@@ -559,7 +593,9 @@ public final class KeyValues implements AutoCloseable {
     return new HttpException(500, "cannot read " + what + " now; see: serf-handler doctor");
   }
 
-  /** Returns the names, cut after the first separator behind the prefix. */
+  /**
+   * Truncates each name after the first separator that follows the prefix, and removes duplicates.
+   */
   private static Set<String> names(Set<String> all, String prefix, String separator) {
     Set<String> names = new TreeSet<>();
     for (String name : all) {
@@ -591,7 +627,9 @@ public final class KeyValues implements AutoCloseable {
     out.ascii(']');
   }
 
-  /** Returns a plain pair, or a content as it is in the file; fails if it cannot be read now. */
+  /**
+   * Reads a value: a plain pair, or a configuration value formatted as in its file. Fails if the value is currently unreadable.
+   */
   private PlainPair content(String name, Pair pair) {
     try {
       Optional<JsonObject> content = store.content(pair.key(), pair.version().orElseThrow());
@@ -605,7 +643,7 @@ public final class KeyValues implements AutoCloseable {
                 new PlainPair(
                     name, content.get().indented(Update.MAX_FILE_BYTES).toByteArray(), 0));
       }
-      changed(); // Another process has just replaced it.
+      changed(); // Another process has just replaced this version.
       throw new HttpException(500, pair.key() + " is changing; try again");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -615,7 +653,9 @@ public final class KeyValues implements AutoCloseable {
     }
   }
 
-  /** Ends the thread and the wait of all queries. */
+  /**
+   * Stops the threads and wakes all blocking queries.
+   */
   @Override
   public void close() {
     writer.close();

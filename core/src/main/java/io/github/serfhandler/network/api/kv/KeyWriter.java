@@ -28,10 +28,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes and deletes configuration as Consul's clients write key-value pairs. Thread-safe.
- *
- * <p>The rules for a key may run programs, so a thread of its own does the work. The answer comes
- * when {@link KeyValues} shows the change, since clients read the key again at once.
+ * Publishes and deletes configuration in response to Consul key-value write requests. Thread-safe.
+ * <p>The rules for a key may run programs, so a separate thread does the work. The response is sent only when {@link KeyValues} serves the change, because clients read the key back immediately.
  */
 final class KeyWriter implements AutoCloseable {
   private static final int MAX_WRITES = 100;
@@ -45,12 +43,16 @@ final class KeyWriter implements AutoCloseable {
     this.keys = keys;
   }
 
-  /** Sets who publishes; null while nobody can. */
+  /**
+   * Sets the supplier of the publisher. The supplier returns null while publishing is unavailable.
+   */
   void publisher(Supplier<@Nullable LocalPublisher> next) {
     publisher = next;
   }
 
-  /** Answers {@code PUT /v1/kv/KEY}. */
+  /**
+   * Handles {@code PUT /v1/kv/KEY}.
+   */
   CompletionStage<ServerResponse> put(ServerRequest request) {
     requireSupported(request);
     String name = KeyValues.name(request);
@@ -79,7 +81,7 @@ final class KeyWriter implements AutoCloseable {
   }
 
   /**
-   * A value with the version of the file that somebody has changed must be made from the newest.
+   * Rejects a value whose {@code _version} field is older than the newest version, because it was edited from a stale copy.
    */
   private static void requireBase(JsonObject value, Optional<Version> newest) {
     if (newest.isPresent()
@@ -91,7 +93,9 @@ final class KeyWriter implements AutoCloseable {
     }
   }
 
-  /** Answers {@code DELETE /v1/kv/KEY}. */
+  /**
+   * Handles {@code DELETE /v1/kv/KEY}.
+   */
   CompletionStage<ServerResponse> delete(ServerRequest request) {
     requireSupported(request);
     String name = KeyValues.name(request);
@@ -139,7 +143,9 @@ final class KeyWriter implements AutoCloseable {
     return keys.plainKey(name);
   }
 
-  /** Returns what the newest version must be like, as the parameter {@code cas} says. */
+  /**
+   * Returns the condition on the key's newest version that the {@code cas} parameter specifies.
+   */
   private Predicate<Optional<Version>> condition(ServerRequest request, String name) {
     Optional<String> index = request.parameter("cas");
     if (index.isEmpty()) {
@@ -152,7 +158,7 @@ final class KeyWriter implements AutoCloseable {
     return keys.unchangedSince(name, Long.parseLong(index.get()));
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // The inner one is the answer.
+  @SuppressWarnings("FutureReturnValueIgnored") // The inner future is returned through thenCompose.
   private CompletionStage<ServerResponse> write(
       List<Key> all, Optional<JsonObject> value, Predicate<Optional<Version>> condition) {
     LocalPublisher used = publisher.get();
@@ -169,7 +175,9 @@ final class KeyWriter implements AutoCloseable {
     }
   }
 
-  /** Returns the answer, which comes when requests see the change. */
+  /**
+   * Publishes or deletes the keys, and returns a response that completes when the change is visible to reads.
+   */
   private CompletableFuture<ServerResponse> publish(
       LocalPublisher publisher,
       List<Key> all,

@@ -139,7 +139,8 @@ class FilterTest {
   void endsPatternsThatWouldTakeForEver() {
     Service service =
         new Service("a".repeat(5000) + "!", 0, List.of(), Map.of(), List.of(), Map.of());
-    String fast = " or Name matches `a{4000}.*b`"; // Many of them take as long as a slow one.
+    // Many fast patterns take as long as one slow pattern.
+    String fast = " or Name matches `a{4000}.*b`";
     for (String text : List.of("Name matches `.*.*.*.*x$`", "Name == b" + fast.repeat(130))) {
       Predicate<Service> filter = Filter.parse(text, FIELDS, "");
       assertThatThrownBy(() -> filter.test(service))

@@ -41,7 +41,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Writes keys in the order in which Consul's clients do. */
+/**
+ * Tests writes to the KV API, in the request sequences that Consul's clients use.
+ */
 class KeyWriterTest {
   private static final String TOKEN = UUID.randomUUID().toString();
 
@@ -79,10 +81,12 @@ class KeyWriterTest {
     keys.listener((index, refreshed) -> isRead.countDown());
     server.start();
     assertThat(!showsKeys || isRead.await(60, SECONDS))
-        .isTrue(); // Before, questions for a key get 500.
+        .isTrue(); // Until the keys have been read, requests for a key get status 500.
   }
 
-  /** The other nodes. */
+  /**
+   * A broadcaster that sends nothing to other nodes.
+   */
   private static final class Nobody implements Broadcaster {
     @Override
     public void requireSendable(Update update) {}
@@ -144,7 +148,9 @@ class KeyWriterTest {
     assertThat(send("DELETE", "shop/db", "").body()).isEqualTo("true");
   }
 
-  /** As events, joining and leaving: a key belongs to all nodes. */
+  /**
+   * Publishing affects all nodes, so it requires the token, as sending events, joining and leaving do.
+   */
   @Test
   void nobodyPublishesWithoutTheToken() throws Exception {
     assertThat(put("shop/db", "{'a': 1}")).isEqualTo("true");

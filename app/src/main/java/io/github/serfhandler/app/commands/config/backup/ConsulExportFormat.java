@@ -45,7 +45,9 @@ final class ConsulExportFormat {
     return new PlainPair(name(entry), bytes(entry.required("value")), flags);
   }
 
-  /** Like Consul, this allows null and line breaks, and requires the padding. */
+  /**
+   * Decodes a Base64 value. Like Consul, this allows null and line breaks, and requires the padding.
+   */
   private static byte[] bytes(JsonValue value) {
     if (value.isNull()) {
       return new byte[0];

@@ -36,7 +36,7 @@ final class ConsulKeyMapper {
       products.addAll(Catalog.of(client.members()).products());
       own = new ArrayList<>(NameRules.names(client.stats().tags().getOrDefault("products", "")));
     }
-    // As in the agent, the settings select the products, and the tag determines their order.
+    // As in the daemon, the settings select the products, and the tag determines their order.
     Optional<List<String>> selected = invocation.settings().get(SettingsTable.PRODUCTS);
     if (selected.isPresent()) {
       if (!selected.get().contains(ProductSubscription.ALL)) {

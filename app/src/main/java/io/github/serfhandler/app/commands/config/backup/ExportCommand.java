@@ -61,7 +61,7 @@ public final class ExportCommand {
           "the export is incomplete: %d of %d keys failed; fix the errors above, or export on another node"
               .formatted(failed, failed + exported));
     }
-    if (exported == 0) { // An empty backup would look like a good one.
+    if (exported == 0) { // Fail, because an empty backup would look like a successful one.
       throw new FailedException(
           "nothing was exported: %s has no keys%s; %s"
               .formatted(
@@ -124,7 +124,9 @@ public final class ExportCommand {
     exported++;
   }
 
-  /** Unlike other commands, an export also fails if the reader of a pipe has stopped. */
+  /**
+   * Writes to standard output. Unlike other commands, an export also fails if the reader of a pipe has closed it.
+   */
   private void write(String text) {
     invocation.out().print(text);
     if (invocation.out().checkError()) {

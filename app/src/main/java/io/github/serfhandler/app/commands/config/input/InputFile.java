@@ -24,7 +24,9 @@ import java.util.regex.Pattern;
 public final class InputFile {
   private static final Pattern PROPERTIES = Pattern.compile("(?is).*\\.properties");
 
-  /** As {@code .env}, {@code app.env}, {@code .env.production} and {@code .env-test}. */
+  /**
+   * Matches names such as {@code .env}, {@code app.env}, {@code .env.production} and {@code .env-test}.
+   */
   private static final Pattern DOTENV = Pattern.compile("(?is).*\\.env(?:[._-].*)?");
 
   private static final Pattern JSON_START = Pattern.compile("\\s*\\{(?![{%])");
@@ -78,7 +80,8 @@ public final class InputFile {
 
   private static JsonObject assignments(
       byte[] bytes, String text, boolean isProperties, Consumer<String> warn) {
-    if (ForeignFile.unreadable(text).isPresent()) { // Java would read a pointer of Git LFS.
+    // Properties would otherwise accept a Git LFS pointer file.
+    if (ForeignFile.unreadable(text).isPresent()) {
       throw new RejectedException("has no values");
     }
     try {
@@ -87,7 +90,8 @@ public final class InputFile {
           : DotenvReader.read(decode(bytes, false, warn), warn);
     } catch (RejectedException e) {
       if (JSON_START.matcher(text).lookingAt()) {
-        return Update.readObject(bytes); // Its error message is the relevant one.
+        // The text looks like JSON, so the JSON parser's error is the relevant one.
+        return Update.readObject(bytes);
       }
       throw e;
     }
